@@ -120,9 +120,37 @@ def message_matches():
     return calls_outside("policies/framework/peer_error.", search, allowed, ("policies/",))
 
 
+def unchecked_outside_text():
+    """Code that bypasses the audience of outside_text, or the permission checks of the inspection API."""
+    inspector = "actors/diagnostics/inspector/"
+    allowed = {
+        ("actors/volumes/interface/volume_schedule.cpp", "const auto details ="): "goes only into a health problem",
+        (inspector + "caller_access.cpp", "state.gather("): "checks the permissions",
+        (inspector + "inspector.cpp", "state.gather("): "defines query_all_nodes",
+        (inspector + "inspector.cpp", "query_all_nodes("): "the same",
+        (inspector + "inspector.hpp", "query_all_nodes("): "the same",
+        (inspector + "local_queries.cpp", "spans_query"): "spans have only names",
+        (inspector + "requests.cpp", "state.gather("): "the same",
+        (inspector + "pod_failures.cpp", "failures_query_for(visible)"): "selects the pods whose logs the user may read",
+        ("actors/kubelet/pod/pod_prober.cpp", "result.out + result.err"): "goes to pod_context::event",
+        ("actors/kubelet/backup/hook.cpp", "ended->err"): "goes to the pod's Events and to administrators",
+    }
+    found = [
+        *matching(("actors/", "policies/"), r"audience::administrators"),
+        *matching((inspector,), r"\bgather\((query|request|std::move|\{)|\bquery_all_nodes\("),
+        *matching(("actors/kubelet/",), r"(result|ended|response)\w*(\.|->)(out|err)\b"),
+    ]
+    return without_exceptions(found, allowed)
+
+
 def calls_outside(home, calls, allowed, more_layers=()):
     """Calls outside the directory `home` that have no exception, and exceptions that are unused."""
     found = [x for x in matching(("actors/", "net/", "storage/", "tools/", *more_layers), calls) if not x.startswith(home)]
+    return without_exceptions(found, allowed)
+
+
+def without_exceptions(found, allowed):
+    """The findings that have no exception, and exceptions that are unused."""
     permitted = {key: [x for x in found if x.startswith(key[0] + ":") and key[1] in x] for key in allowed}
     unused = [f"{f} no longer needs its exception for {call}" for (f, call), uses in permitted.items() if not uses]
     return [x for x in found if not any(x in uses for uses in permitted.values())] + unused
@@ -163,6 +191,7 @@ held = [
     rule("use net/owned for this call", unowned_calls()),
     rule("use storage/files to replace or move a file", raw_renames()),
     rule("branch on a code, not on a message; see peer_error.hpp", message_matches()),
+    rule("name the audience of outside text; see outside_text.hpp", unchecked_outside_text()),
     rule("sleep in tests", list(matching(("tests/",), r"sleep_for|sleep_until|\busleep\("))),
     rule("detached spawn outside actors/framework/base", [x for x in matching(("actors/", "tools/"), r"spawn<caf::detached") if not x.startswith("actors/framework/base/")]),
     rule("test of its name", [f for f in cpp if f.startswith(("policies/", "storage/")) and f.endswith(".cpp") and pathlib.Path(f).stem not in test_names]),
