@@ -37,7 +37,8 @@ error_or<apiserver::call_ptr> apply_call(const api::json::object& object, const 
   const std::string version(api_version.substr(slash + 1));
   const auto* type = types.find(api::group_version_kind{group, version, std::string(kind)});
   if (type == nullptr)
-    return failure(fmt::format("the cluster has no kind {} in {}; install its CRD", kind, api_version));
+    return failure(error_code::unsupported,
+                   fmt::format("the cluster has no kind {} in {}; install its CRD", kind, api_version));
   apiserver::call call{apiserver::verb::patch, apiserver::admin(), group, version, type->resource.resource};
   const auto ns = api::string_at(object, {"metadata", "namespace"});
   if (type->namespaced) call.ns = ns.empty() ? "default" : ns;
@@ -140,8 +141,12 @@ task<> applier_state::poll() {
         continue;
       const auto applied = co_await apply(object.body);
       if (applied) continue;
-      errors.push_back({object.file, fmt::format("{}: {}", object.title, applied.error()),
-                        fmt::format("{} was not applied {}", object.title, policies::outside_text::withheld)});
+      const auto cause = fmt::format("{}: {}", object.title, applied.error());
+      // Any other error than an unknown kind comes from the API, which can quote the object's values.
+      const auto summary = applied.error().code() == error_code::unsupported
+                               ? cause
+                               : fmt::format("{} was not applied {}", object.title, policies::outside_text::withheld);
+      errors.push_back({object.file, cause, summary});
     }
     if (api) pass_ended();
     co_await report_removed_objects();

@@ -168,7 +168,8 @@ TEST_F(recorder_test, the_queue_is_limited_in_bytes) {
   recorder_config config;
   config.waiting_bytes_max = std::size_t{64} << 10; // Each message is cut to 16 KiB.
   start(config);
-  for (char letter = 'a'; letter < 'i'; ++letter) report(std::string(std::size_t{1} << 20, letter));
+  for (char letter = 'a'; letter < 'i'; ++letter)
+    report(std::string(std::size_t{1} << 20, letter));
   offer();
   EXPECT_EQ(log.calls.size(), 4U);
   report("there is room again");
