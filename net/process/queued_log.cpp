@@ -1,6 +1,7 @@
 #include "net/process/queued_log.hpp"
+#include "net/process/limited_logger.hpp"
+#include "net/process/log_output.hpp"
 #include <algorithm>
-#include <cerrno>
 #include <condition_variable>
 #include <csignal>
 #include <spdlog/pattern_formatter.h>
@@ -13,17 +14,6 @@
 namespace troupe::net::process {
 
 namespace {
-
-/// Returns the number of lines that could not be written.
-std::size_t write_log_lines(int descriptor, std::string_view lines) {
-  while (!lines.empty()) {
-    const auto count = ::write(descriptor, lines.data(), lines.size());
-    if (count < 0 && errno == EINTR) continue;
-    if (count <= 0) break;
-    lines.remove_prefix(static_cast<std::size_t>(count));
-  }
-  return static_cast<std::size_t>(std::ranges::count(lines, '\n'));
-}
 
 /// The writer's thread shares it with the sink, because a thread that hangs cannot be joined.
 struct log_line_queue {
@@ -39,6 +29,8 @@ struct log_line_queue {
   }
 
   void write_until_closed(int descriptor) {
+    log_output own(descriptor);
+    auto& output = descriptor == STDERR_FILENO ? standard_error_output() : own;
     std::unique_lock lock(mutex);
     for (;;) {
       has_work.wait(lock, [this] { return is_closed || !waiting.empty(); });
@@ -51,7 +43,7 @@ struct log_line_queue {
       const auto batch = std::exchange(waiting, {});
       const auto last = accepted;
       lock.unlock();
-      const auto lost = write_log_lines(descriptor, batch);
+      const auto lost = static_cast<std::size_t>(std::ranges::count(output.write(batch), '\n'));
       lock.lock();
       // The notice is the last line. If it is lost, the next one includes its count.
       dropped += lost > 0 && reported > 0 ? lost - 1 + reported : lost;
@@ -122,8 +114,9 @@ spdlog::sink_ptr queued_log_sink(int descriptor, std::size_t bytes_max) {
 }
 
 void log_to_standard_error() {
-  if (::isatty(STDERR_FILENO) != 0) return spdlog::set_default_logger(spdlog::stderr_color_mt("troupe"));
-  spdlog::set_default_logger(std::make_shared<spdlog::logger>("troupe", queued_log_sink(STDERR_FILENO)));
+  if (::isatty(STDERR_FILENO) != 0)
+    return spdlog::set_default_logger(limited_logger(std::make_shared<spdlog::sinks::stderr_color_sink_mt>()));
+  spdlog::set_default_logger(limited_logger(queued_log_sink(STDERR_FILENO)));
   static const std::terminate_handler previous = std::get_terminate();
   std::set_terminate([] {
     flush_process_log();

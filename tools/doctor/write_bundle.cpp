@@ -81,17 +81,20 @@ void add_cluster_recordings(bundle_files& to, api_client& cluster, bench::progre
   if (!wanted.empty()) to["errors.txt"] += fmt::format("recordings beyond the size limit: {}\n", wanted.size());
 }
 
+std::string outline_of_log_files(const std::string& path) {
+  const auto current = read_or_empty(path, text_file_max);
+  return rules::log_outline(read_or_empty(path + ".1", text_file_max - current.size()) + current);
+}
+
 void add_node(bundle_files& to, const std::string& data_dir) {
   const auto node = load_instance(data_dir);
   if (!node) return;
   add_local_recordings(to, node->node_name, data_dir);
   to["node.json"] = document_text(rules::select_fields(instance_document(*node), rules::node_fields), "json");
-  if (const auto log = rules::log_outline(read_or_empty(data_dir + "/troupe.log", text_file_max)); !log.empty())
-    to["troupe.log"] = log;
+  if (const auto log = outline_of_log_files(data_dir + "/troupe.log"); !log.empty()) to["troupe.log"] = log;
   const auto journal = net::process::run({.argv = {"journalctl", "-u", "troupe", "-o", "cat", "-n", "5000"}});
   if (const auto log = rules::log_outline(journal.out); !log.empty()) to["journal.log"] = log;
-  if (const auto log = rules::log_outline(read_or_empty(openrc::log_file, text_file_max)); !log.empty())
-    to["openrc.log"] = log;
+  if (const auto log = outline_of_log_files(openrc::log_file); !log.empty()) to["openrc.log"] = log;
 }
 
 void add_cluster(bundle_files& to, api_client& cluster) {

@@ -1,5 +1,6 @@
 #include "actors/apiserver/audit/log_file.hpp"
 #include "net/owned/directory.hpp"
+#include "net/process/log_output.hpp"
 #include <cerrno>
 #include <fcntl.h>
 #include <spdlog/spdlog.h>
@@ -33,6 +34,10 @@ error_or<> log_file::open() {
 
 error_or<> log_file::write(std::string_view lines, api::time_point now) {
   if (auto opened = file_ ? error_or<>() : open(); !opened) return opened;
+  // With --detach or OpenRC, standard output is the node's log, which has its own limit.
+  if (auto& node_log = net::process::standard_error_output();
+      is_standard_output() && node_log.shares_file_with(STDOUT_FILENO))
+    return node_log.write(lines).empty() ? error_or<>() : system_failure("write");
   const auto size_max = static_cast<std::uint64_t>(limits_.megabytes) << 20;
   if (!is_standard_output() && size_max > 0 && size_ > 0 && size_ + lines.size() > size_max)
     if (auto rotated = rotate(now); !rotated) return rotated;
