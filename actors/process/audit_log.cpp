@@ -1,6 +1,8 @@
 #include "actors/process/audit_log.hpp"
 #include "net/user_files/text_file.hpp"
 #include "policies/api/hardening.hpp"
+#include <algorithm>
+#include <filesystem>
 #include <fmt/format.h>
 
 namespace troupe::actors::cluster {
@@ -18,6 +20,15 @@ rules:
 )";
 constexpr int hardened_audit_backups = 5;
 
+/// Any client can cause events, so all files together take at most a tenth of the disk.
+void limit_hardened_log(policies::audit::rotation& rotation, const std::string& data_dir) {
+  rotation.backups = hardened_audit_backups;
+  std::error_code failed;
+  const auto disk_megabytes = static_cast<std::int64_t>(std::filesystem::space(data_dir, failed).capacity >> 20);
+  if (failed || rotation.megabytes != apiserver::audit_options().rotation.megabytes) return;
+  rotation.megabytes = std::clamp<std::int64_t>(disk_megabytes / 10 / (rotation.backups + 1), 1, rotation.megabytes);
+}
+
 } // namespace
 
 error_or<audit_log> open_audit_log(const process_config& config, const environment_ptr& env) {
@@ -26,7 +37,7 @@ error_or<audit_log> open_audit_log(const process_config& config, const environme
   if (is_unset && !config.options.get<policies::hardening>().is_enabled()) return audit_log{};
   if (is_unset) {
     c.log_path = config.data_dir + "/logs/audit.log";
-    if (c.rotation.backups == 0 && c.rotation.days == 0) c.rotation.backups = hardened_audit_backups;
+    if (c.rotation.backups == 0 && c.rotation.days == 0) limit_hardened_log(c.rotation, config.data_dir);
   } else if (c.policy_file.empty())
     return failure("--audit-log-path needs --audit-policy-file to select the requests to log");
   if (c.log_path.empty()) return failure("--audit-policy-file needs --audit-log-path to name the log file");

@@ -93,6 +93,39 @@ json::object status_of(const event& e) {
   return out;
 }
 
+/// Returns whether it has removed anything.
+bool truncate_metadata(json::value& value) {
+  constexpr std::size_t string_bytes_max = 1024, items_max = 32;
+  bool is_truncated = false;
+  if (auto* string = value.if_string(); string && string->size() > string_bytes_max) {
+    string->resize(text::first_bytes({string->data(), string->size()}, string_bytes_max).size());
+    is_truncated = true;
+  } else if (auto* items = value.if_array()) {
+    is_truncated = items->size() > items_max;
+    items->resize(std::min(items->size(), items_max));
+    for (auto& item : *items)
+      is_truncated |= truncate_metadata(item);
+  } else if (auto* members = value.if_object()) {
+    for (auto& member : *members)
+      is_truncated |= truncate_metadata(member.value());
+  }
+  return is_truncated;
+}
+
+/// An unauthenticated client must not push other events out of the log with a few large requests. The events of other
+/// users stay whole, because padding would hide what they did.
+void limit_unauthenticated(const event& e, json::object& out) {
+  if (!e.who.name.empty() && e.who.name != "system:anonymous") return;
+  bool is_truncated = false;
+  for (auto& member : out)
+    if (member.key() != "requestObject" && member.key() != "responseObject")
+      is_truncated |= truncate_metadata(member.value());
+  if (!is_truncated) return;
+  auto& annotations = out["annotations"];
+  (annotations.is_object() ? annotations.get_object() : annotations.emplace_object())["audit.k8s.io/truncated"] =
+      "true";
+}
+
 } // namespace
 
 std::string log_line(const event& e) {
@@ -122,6 +155,7 @@ std::string log_line(const event& e) {
       annotations[key] = value;
     out["annotations"] = std::move(annotations);
   }
+  limit_unauthenticated(e, out);
   return text::valid_utf8(json::serialize(out)) + "\n";
 }
 

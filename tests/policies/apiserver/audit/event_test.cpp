@@ -27,6 +27,18 @@ event create_of_config_map(level at) {
   return e;
 }
 
+TEST(audit_event, only_an_unauthenticated_request_is_truncated) {
+  auto e = create_of_config_map(level::metadata);
+  e.uri = e.id = e.verb = e.message = e.object->name = std::string(100'000, 'a');
+  e.source_ips.assign(10'000, "10.0.0.1");
+  EXPECT_NE(log_line(e).find(e.uri), std::string::npos);
+  for (const auto* user : {"", "system:anonymous"}) {
+    e.who.name = user;
+    EXPECT_LT(log_line(e).size(), 8'000U);
+    EXPECT_NE(log_line(e).find(R"("audit.k8s.io/truncated":"true")"), std::string::npos);
+  }
+}
+
 TEST(audit_event, is_a_line_with_the_members_of_kubernetes_in_their_order) {
   EXPECT_EQ(log_line(create_of_config_map(level::metadata)),
             R"({"kind":"Event","apiVersion":"audit.k8s.io/v1","level":"Metadata",)"
