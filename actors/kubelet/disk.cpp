@@ -11,6 +11,7 @@
 #include "net/owned/directory.hpp"
 #include "policies/framework/health/problems/log_not_removed.hpp"
 #include "policies/kubelet/volumes/volume_usage.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
@@ -46,12 +47,23 @@ caf::result<void> make_all(const volume_workers& workers, const shared<pod_order
   return workers.run(order->directory, [order] { make_volumes(*order, true); }, 4);
 }
 
+/// The files are named after the attempt. A container can write any amount to its file, and the runtime has read the
+/// message by the time that the next run starts.
+void remove_earlier_termination_files(const fs::path& file) {
+  const auto attempt = text::leading_number<std::uint64_t>(file.filename().string());
+  for (const auto& name : runtime::files::names(file.parent_path()))
+    if (name[0] >= '0' && name[0] <= '9' && text::leading_number<std::uint64_t>(name) < attempt)
+      fs::remove(file.parent_path() / name);
+}
+
 caf::result<shared<resolved_mounts>> make_container(const volume_workers& workers,
                                                     const shared<container_order>& order) {
   tracing::set_work(tracing::category::disk);
   const auto written = respond_with([&] {
     if (!order->hosts_file.empty()) write_file(order->hosts_file, order->hosts_text, 0644);
-    if (!order->termination_file.empty()) write_file(order->termination_file, "", 0666);
+    if (order->termination_file.empty()) return;
+    remove_earlier_termination_files(order->termination_file);
+    write_file(order->termination_file, "", 0666);
   });
   if (written.err) return written.err;
   // Each run of a container replaces the mounts of the previous one.

@@ -6,10 +6,12 @@
 #include "policies/framework/health/problems/runtime_operation_failed.hpp"
 #include "policies/framework/health/problems/runtime_state_unreadable.hpp"
 #include "policies/runtime/log_line.hpp"
+#include "policies/runtime/log_rotation.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <cstdlib>
 #include <fcntl.h>
+#include <filesystem>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <sys/stat.h>
@@ -24,16 +26,28 @@ namespace {
 constexpr std::size_t message_limit = 4096, log_message_limit = 2048;
 constexpr std::int64_t log_message_lines = 80;
 
-std::string end_of_log(const std::string& path) {
-  // This holds the message even if each byte is a line of its own. The formatter drops a first line that is cut.
-  constexpr off_t window = off_t{256} * 1024;
+error_or<std::string> last_bytes_of_file(const std::string& path, std::size_t count) {
   const net::process::fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file) return {};
-  std::string text(window, '\0');
-  const auto begin = std::max<off_t>(0, ::lseek(file.number(), 0, SEEK_END) - window);
+  if (!file) return std::string();
+  std::string text(count, '\0');
+  const auto begin = std::max<off_t>(0, ::lseek(file.number(), 0, SEEK_END) - std::ssize(text));
   const auto size = ::pread(file.number(), text.data(), text.size(), begin);
-  if (size < 0) return files::errno_failure("read " + path).value().message();
+  if (size < 0) return files::errno_failure("read " + path);
   text.resize(static_cast<std::size_t>(size));
+  return text;
+}
+
+std::string end_of_log(const std::filesystem::path& path) {
+  // This holds the message even if each byte is a line of its own. The formatter drops a first line that is cut.
+  constexpr std::size_t window = std::size_t{256} * 1024;
+  auto names = oci::rotated_files(files::names(path.parent_path()), path.filename().string());
+  names.push_back(path.filename());
+  std::string text;
+  for (; !names.empty() && !names.back().ends_with(".gz") && text.size() < window; names.pop_back()) {
+    const auto part = last_bytes_of_file(path.parent_path() / names.back(), window - text.size());
+    if (!part) return part.error().message();
+    text.insert(0, *part);
+  }
   std::string out;
   oci::log_formatter formatter({});
   auto rest = std::string_view(text).substr(oci::tail_offset(text, log_message_lines));

@@ -3,6 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/runtime/backend.hpp"
+#include "actors/runtime/embedded/container_log_writer.hpp"
 #include "actors/runtime/embedded/log_pump.hpp"
 #include "actors/runtime/embedded/stream_pump.hpp"
 #include "actors/runtime/interface/files.hpp"
@@ -199,14 +200,16 @@ std::shared_ptr<pump> open_forward(const session_context& c, const session_reque
 
 std::shared_ptr<pump> open_logs(const session_context& c, const session_request& r, weak_handle<> s) {
   auto& what = r.what;
-  log_request request{.files = r.log_files, .tail_lines = what.tail_lines, .follow = what.follow};
+  log_request request{.tail_lines = what.tail_lines, .follow = what.follow};
+  if (!r.log_files.empty()) request.path = r.log_files.back();
   request.options.timestamps = what.timestamps;
   request.options.limit_bytes = what.limit_bytes;
   if (what.since_seconds >= 0) request.options.since = c.env->now() - std::chrono::seconds(what.since_seconds);
   if (!what.since_time.empty()) request.options.since = api::parse_time(what.since_time);
-  request.exits = c.where.exits();
+  request.exit_signals = {c.where.exits(), c.where.container(r.container)};
   request.running = [where = c.where, id = r.container] {
-    return !files::exists(where.exit_file(id)) && status_of(where, id).state == container_state::running;
+    if (files::exists(where.exit_file(id)) && !container_log_writer(where.container(id)).is_writing()) return false;
+    return status_of(where, id).state == container_state::running;
   };
   return std::make_shared<log_pump>(c.io->context(), s, c.notifier, std::move(request));
 }

@@ -47,6 +47,8 @@ public:
   /// `text` starts at the beginning of a line, and ends where the previous block starts. Returns the offset at which
   /// the lines begin, or nothing if that may be in an earlier block.
   [[nodiscard]] std::optional<std::size_t> search(std::string_view text);
+  /// A caller that has passed lines without `search` subtracts them.
+  [[nodiscard]] std::int64_t& lines_left() noexcept { return lines_; }
 
 private:
   std::int64_t lines_;

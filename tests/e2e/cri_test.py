@@ -7,7 +7,9 @@ import tempfile
 from block_test import disk, only_on, storage, using, write_and_read
 from cluster import Cluster, sample_image
 from containerd import Containerd
+from file_limits_test import disk_usage
 from harness import Kubectl, Skipped, expect, expect_equal, expect_in, pod, run_command, wait_for
+from long_tests import release_only
 
 RUNS = "clusters"
 
@@ -70,6 +72,20 @@ def test_pods_live_in_containerd(k):
         expect_equal(c.json("get", "pod", "web")["status"]["containerStatuses"][0]["restartCount"], 0)
         c.run("delete", "pod", "web", "ends")
         expect(identity not in runtime.ctr("containers", "ls").stdout, "its container is gone")
+
+    in_containerd(k, work)
+
+
+@release_only("file_limits.logs_and_writable_host_files_stay_within_their_limits")
+def test_a_burst_of_logs_in_containerd_is_cut_to_the_limit(k):
+    def work(c, _):
+        burst = 'yes "$(seq -s " " 200)" | head -c 120000000; echo; echo last'
+        c.apply(pod("stays", f"{burst}; sleep 999"), pod("exits", burst, spec={"restartPolicy": "Never"}))
+        for name in ("stays", "exits"):
+            wait_for("the last line", lambda name=name: c.call("logs", name, "--tail=1").stdout == "last\n")
+            files = f"{c.cluster.dir}/logs/pods/default_{name}_*/main/*"
+            wait_for("the cleanup", lambda files=files: disk_usage(files) < 51 << 20, 10)
+            expect(len(c.run("logs", name)) > 30 << 20, "the rotated files are not shown")
 
     in_containerd(k, work)
 

@@ -79,6 +79,8 @@ function(troupe_embed_program name source user macro)
     COMPILE_DEFINITIONS "${macro}=\"${bytes}\"" OBJECT_DEPENDS ${bytes} SKIP_PRECOMPILE_HEADERS ON)
 endfunction()
 troupe_embed_program(pause actors/runtime/embedded/pause.c actors/runtime/embedded/pause.cpp TROUPE_PAUSE_PROGRAM)
+troupe_embed_program(log_writer actors/runtime/embedded/container_log_writer.c
+  actors/runtime/embedded/container_log_writer.cpp TROUPE_LOG_WRITER_PROGRAM)
 troupe_embed_program(probe tools/doctor/probe.c tools/doctor/examine_pod_traffic.cpp TROUPE_PROBE_PROGRAM)
 
 # The dashboard's pages.

@@ -53,6 +53,8 @@ void describe_runtime(const cluster_config& config, kubelet::kubelet_config& nod
   node.abilities.user_namespaces =
       std::ranges::any_of(found.handlers, [](const auto& each) { return each.name.empty() && each.user_namespaces; });
   node.eviction.machine = usage_with_pods(config);
+  // A CRI runtime does not limit logs, so a burst grows until the next check.
+  if (config.container_runtime().kind != runtime_kind::embedded) node.log_interval = std::chrono::seconds(1);
   if (const runtime::cgroups groups; groups.usable() && !groups.has_controller("memory"))
     node.host_problems.push_back(
         {health::memory_cgroup_missing, "nodes/" + config.node_name,

@@ -20,6 +20,7 @@
 #include "policies/kubelet/pod/container_config.hpp"
 #include "policies/kubelet/pod/environment.hpp"
 #include "policies/kubelet/pod/resize.hpp"
+#include "policies/runtime/interface/log_limits.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>
 #include <array>
@@ -318,6 +319,7 @@ private:
     inputs_.memory = node::memory_of(config_.facts);
     inputs_.seccomp_default = config_.seccomp_default;
     if (!config_.logs_dir.empty()) inputs_.log_path = node::log_file(config_.logs_dir, *context_.pod, name_, attempt_);
+    policies::oci::annotate_log_limits(inputs_.annotations, {config_.log_bytes_max, config_.log_files_max});
     if (const auto name = corev1::ephemeral_container(spec().document()).target_container_name(); !name.empty())
       if (const auto& run = context_.record.of(name).current; run && run->state == node::run_state::running)
         inputs_.target = run->id;
@@ -336,8 +338,10 @@ private:
   /// One exited run is kept for its log. This removes the run before it.
   void remove_oldest_run() const {
     const auto& previous = record().previous;
-    if (attempt_ < 2 || !previous || previous->id.empty()) return;
-    actors::notify(config_.runtime.pods, remove_atom::value, runtime::container_id{previous->id});
+    if (attempt_ < 2) return;
+    if (previous && !previous->id.empty())
+      actors::notify(config_.runtime.pods, remove_atom::value, runtime::container_id{previous->id});
+    // After a reboot, the runtime has no record of the run, but its log still exists.
     if (!config_.logs_dir.empty())
       actors::notify(config_.disk, remove_atom::value, std::string(),
                      node::log_file(config_.logs_dir, *context_.pod, name_, attempt_ - 2));

@@ -123,6 +123,7 @@ container_record cri_backend::collect(const container_record& c) {
   forget(c.status.id);
   if (auto message = runtime::termination_message(out.status.config, out.status.exit_code); !message.empty())
     out.status.message = message;
+  report(runtime::limit_finished_log(c.status.config, api::format_time(env_->now())), "rotate the log", c.status.id);
   out.status.pid = 0;
   report(save(out), "save the exit of the container", c.status.id);
   // Who follows the log looks there.
@@ -141,7 +142,7 @@ error_or<> cri_backend::remove_container(const container_record& c) {
 
 error_or<> cri_backend::rotate_log(const container_record& c, std::uint32_t keep) {
   if (auto done = runtime::host_logs(where_.data).prepare(c.status.config.log_path); !done) return done;
-  return runtime::rotate_log_file(c.status.config.log_path, api::format_time(env_->now()), keep, [&] {
+  return runtime::rotate_log_file(c.status.config, api::format_time(env_->now()), keep, [&] {
     return outcome_of(client_.call(container_request<v1::ReopenContainerLogRequest>(c.status.id)));
   });
 }

@@ -1,9 +1,12 @@
 #include "actors/runtime/embedded/container_manager.hpp"
 #include "actors/runtime/embedded/confinement.hpp"
 #include "actors/runtime/embedded/conmon.hpp"
+#include "actors/runtime/embedded/container_log_writer.hpp"
 #include "actors/runtime/embedded/crun_defaults.hpp"
+#include "actors/runtime/embedded/log_rotation.hpp"
 #include "actors/runtime/embedded/root_checks.hpp"
 #include "actors/runtime/embedded/root_path.hpp"
+#include "actors/runtime/embedded/sandbox_files.hpp"
 #include "actors/runtime/embedded/user_map.hpp"
 #include "actors/runtime/images/layer_stack.hpp"
 #include "actors/runtime/interface/files.hpp"
@@ -12,6 +15,7 @@
 #include "net/process/process.hpp"
 #include "net/process/user_namespace.hpp"
 #include "policies/api/documents/document.hpp"
+#include "policies/api/time.hpp"
 #include "policies/runtime/cdi.hpp"
 #include "policies/runtime/crun.hpp"
 #include "policies/runtime/interface/seccomp.hpp"
@@ -400,7 +404,8 @@ error_or<oci::spec_input> container_manager::spec_input(const sandbox_record& s,
   if (!volumes) return tl::unexpected(volumes.error());
   in.container.mounts.insert(in.container.mounts.begin(), volumes->begin(), volumes->end());
   if (in.pod.hostname.empty()) in.pod.hostname = boost::asio::ip::host_name();
-  in.files = {directory + "/resolv.conf", directory + "/hostname", pod.host_ipc ? "/dev/shm" : directory + "/shm"};
+  const auto etc = sandbox_files_directory(directory);
+  in.files = {etc + "/resolv.conf", etc + "/hostname", pod.host_ipc ? "/dev/shm" : directory + "/shm"};
   in.machine = limits_;
   in.machine.masked_paths = thermal_throttle_paths();
   static const auto cgroup_options = oci::unified_cgroup_options(files::read("/proc/self/mounts").value_or(""));
@@ -505,6 +510,21 @@ error_or<container_record> container_manager::create(const sandbox_record& s, co
   return c;
 }
 
+namespace {
+
+/// Returns what `container_log_writer::start` does, or no descriptor if the log is unlimited or the start fails.
+net::process::fd start_log_writer(const container_log_writer& writer, const container_status& container,
+                                  const backend& owner) {
+  const auto limits = oci::log_limits_of(container.config.annotations);
+  if (!limits || container.config.log_path.empty()) return {};
+  auto started = writer.start(container.config.log_path, *limits);
+  if (started) return std::move(*started);
+  owner.report(tl::unexpected(started.error()), "start the log writer", container.id);
+  return {};
+}
+
+} // namespace
+
 error_or<container_record> container_manager::start(const container_record& c) {
   auto started = c;
   auto& status = started.status;
@@ -521,13 +541,16 @@ error_or<container_record> container_manager::start(const container_record& c) {
   };
   if (!files::exists(bundle + "/config.json")) return failure("container " + status.id + " is not prepared");
   auto program = program_of(where_, status.id);
+  // Without a writer, conmon writes the file, and the kubelet rotates it.
+  const container_log_writer writer(bundle);
+  const auto log_pipe = start_log_writer(writer, status, owner_);
   auto pid = start_conmon({.id = status.id,
                            .name = status.config.name,
                            .bundle = bundle,
                            .program = program,
                            .state = where_.state_of(program),
                            .exit_dir = where_.exits(),
-                           .log_path = status.config.log_path,
+                           .log_path = log_pipe ? writer.pipe_path() : status.config.log_path,
                            .tty = status.config.tty,
                            .in = status.config.in,
                            .in_once = status.config.in_once});
@@ -545,6 +568,7 @@ error_or<container_record> container_manager::start(const container_record& c) {
   if (auto done = execute(started); !done) return fail("failed to start task: " + done.error().message());
   exits_.watch(status.id, status.pid);
   exits_.watch(status.id, conmon_pid(bundle));
+  exits_.watch(status.id, writer.pid());
   return started;
 }
 
@@ -590,8 +614,14 @@ container_record container_manager::collect(const container_record& c) {
   auto out = c;
   auto& status = out.status;
   auto code = read_code(where_.exit_file(status.id));
+  const container_log_writer writer(where_.container(status.id));
   if (!code) {
-    if (is_running(status.pid, out.start_ticks) || conmon_pid(where_.container(status.id)) != 0) return c;
+    const bool has_conmon = conmon_pid(where_.container(status.id)) != 0;
+    if (has_conmon && writer.pid() != 0 && !writer.is_writing() && !files::exists(where_.exit_file(status.id))) {
+      owner_.report(failure("its writer was killed, so lines may be missing"), "write the log", status.id);
+      if (start_log_writer(writer, status, owner_)) exits_.watch(status.id, writer.pid());
+    }
+    if (has_conmon || is_running(status.pid, out.start_ticks)) return c;
     // Writing the file is the last thing that conmon does: it may have come between the two looks.
     code = read_code(where_.exit_file(status.id));
   }
@@ -601,7 +631,9 @@ container_record container_manager::collect(const container_record& c) {
   status.reason = code ? (status.exit_code == 0 ? "Completed" : "Error") : "Unknown";
   // Must be read while the group is there. With another code a child was killed and the main process lived on.
   if (status.exit_code == 128 + SIGKILL && cgroups_.oom_kills(out.cgroup) > 0) status.reason = "OOMKilled";
+  writer.await_last_line();
   status.message = termination_message(status.config, status.exit_code);
+  owner_.report(limit_finished_log(status.config, api::format_time(env_.now())), "rotate the log", status.id);
   status.pid = 0;
   owner_.report(save(out), "save the exit of the container", status.id);
   release(out);

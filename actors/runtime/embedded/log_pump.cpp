@@ -4,17 +4,12 @@
 #include <boost/asio/post.hpp>
 #include <cerrno>
 #include <cstring>
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 namespace troupe::actors::runtime {
 
-namespace oci = policies::oci;
 using streams::channel;
 
 namespace {
-constexpr std::size_t chunk = 64 * 1024;
 /// A line longer than this is not a log line of ours: it is dropped in pieces.
 constexpr std::size_t line_limit = 1024 * 1024;
 } // namespace
@@ -25,75 +20,30 @@ log_pump::log_pump(boost::asio::io_context& io, weak_handle<> session, std::shar
     formatter_(request_.options) {}
 
 void log_pump::start() {
-  if (request_.tail_lines >= 0) skip_to_tail();
-  if (stopped_) return;
   if (request_.follow) watch();
-  if (!file_ && !next_file() && !request_.follow) {
-    auto why = request_.files.empty() ? std::string("no log") : request_.files.back() + ": " + std::strerror(errno);
-    return end("failed to try resolving symlinks in path: open " + why);
-  }
+  if (stopped_) return;
+  const auto exists = reader_.open(request_.tail_lines);
+  if (!exists) return end(exists.error().message());
+  if (!*exists && !request_.follow)
+    return end("failed to try resolving symlinks in path: open " +
+               (request_.path.empty() ? "no log" : request_.path + ": " + std::strerror(ENOENT)));
   advance();
-}
-
-/// Opens the next file that exists.
-bool log_pump::next_file() {
-  while (next_ < request_.files.size()) {
-    path_ = request_.files[next_];
-    file_.reset(::open(path_.c_str(), O_RDONLY | O_CLOEXEC));
-    // The last one may still be to come.
-    if (!file_ && request_.follow && next_ + 1 == request_.files.size()) return false;
-    ++next_;
-    if (file_) return true;
-  }
-  return false;
-}
-
-/// Finds the file and the offset at which the last lines begin.
-void log_pump::skip_to_tail() {
-  oci::tail_finder tail(request_.tail_lines);
-  std::string block;
-  for (auto at = request_.files.size(); at-- > 0;) {
-    net::process::fd file(::open(request_.files[at].c_str(), O_RDONLY | O_CLOEXEC));
-    if (!file) continue;
-    path_ = request_.files[at];
-    file_ = std::move(file);
-    next_ = at + 1;
-    for (auto stop = ::lseek(file_.number(), 0, SEEK_END); stop > 0;) {
-      const auto begin = std::max<off_t>(0, stop - static_cast<off_t>(line_limit));
-      block.resize(static_cast<std::size_t>(stop - begin));
-      const auto got = ::pread(file_.number(), block.data(), block.size(), begin);
-      if (got < 0) return end("failed to read log file " + path_ + ": " + std::strerror(errno));
-      block.resize(static_cast<std::size_t>(got));
-      // The line that is cut belongs to the next block, unless it fills this one.
-      const auto newline = block.find('\n');
-      const auto cut = begin > 0 && newline != std::string::npos && newline + 1 < block.size() ? newline + 1 : 0;
-      stop = begin + static_cast<off_t>(cut);
-      if (const auto offset = tail.search(std::string_view(block).substr(cut))) {
-        ::lseek(file_.number(), stop + static_cast<off_t>(*offset), SEEK_SET);
-        return;
-      }
-    }
-    ::lseek(file_.number(), 0, SEEK_SET);
-  }
 }
 
 void log_pump::watch() {
   auto again = [weak = weak_from_this()] {
     if (auto me = weak.lock()) me->advance();
   };
-  auto directory = request_.files.empty() ? std::string() : request_.files.back();
-  directory.erase(std::min(directory.size(), directory.rfind('/')));
-  for (auto& path : {directory, request_.exits})
+  auto directories = request_.exit_signals;
+  directories.push_back(std::filesystem::path(request_.path).parent_path());
+  for (const auto& path : directories)
     if (!path.empty() && tickets_.emplace_back(notifier_->subscribe(path, again)) == 0 && errno != ENOENT)
       return end(std::string("failed to watch the log: ") + std::strerror(errno));
 }
 
 bool log_pump::read_chunk() {
-  auto before = rest_.size();
-  rest_.resize(before + chunk);
-  auto got = ::read(file_.number(), rest_.data() + before, chunk);
-  if (got < 0) end("failed to read log file " + path_ + ": " + std::strerror(errno));
-  rest_.resize(before + static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
+  const auto got = reader_.read(rest_);
+  if (!got) end(got.error().message());
   std::size_t at = 0;
   while (true) {
     auto newline = rest_.find('\n', at);
@@ -103,12 +53,19 @@ bool log_pump::read_chunk() {
   }
   rest_.erase(0, at);
   if (rest_.size() > line_limit) rest_.clear();
-  return got > 0;
+  return got.value_or(false);
 }
 
-bool log_pump::rotated() const {
-  struct stat open {}, named {};
-  return ::fstat(file_.number(), &open) == 0 && ::stat(path_.c_str(), &named) == 0 && open.st_ino != named.st_ino;
+void log_pump::await_credit() {
+  if (std::exchange(stall_timer_runs_, true)) return;
+  stall_timer_.expires_after(std::chrono::seconds(10));
+  stall_timer_.async_wait([weak = weak_from_this(), grants = grants_](const boost::system::error_code& canceled) {
+    const auto me = weak.lock();
+    if (canceled || !me || me->stopped_) return;
+    me->stall_timer_runs_ = false;
+    if (me->grants_ == grants && me->reader_.release_deleted_file()) me->rest_.clear();
+    if (!me->ready_.empty()) me->await_credit();
+  });
 }
 
 void log_pump::send() {
@@ -125,12 +82,11 @@ void log_pump::send() {
 void log_pump::advance() {
   while (!stopped_) {
     send();
-    if (!ready_.empty()) return; // Goes on when there is credit.
+    if (!ready_.empty()) return await_credit();
     if (formatter_.full()) return end({});
     // Asked before the read: what was written before the end is then still read.
     bool growing = request_.follow && request_.running();
-    bool changed = file_ && rotated();
-    if (file_ && read_chunk()) {
+    if (read_chunk()) {
       // Others share this thread.
       if (!scheduled_) {
         scheduled_ = true;
@@ -142,18 +98,13 @@ void log_pump::advance() {
       return;
     }
     if (!ready_.empty()) continue;
-    if (file_ && changed && request_.follow && next_ == request_.files.size()) {
-      --next_;
-      file_.reset();
-      rest_.clear();
-    }
-    if (next_file()) continue;
     if (!growing) return end({});
     return; // The notifier calls again.
   }
 }
 
 void log_pump::grant(std::uint32_t bytes) {
+  ++grants_;
   credit_ = std::min<std::int64_t>(credit_ + bytes, streams::initial_credit);
   if (!stopped_) advance();
 }

@@ -1,6 +1,7 @@
 #include "actors/runtime/embedded/machine.hpp"
 #include "actors/runtime/embedded/cgroups.hpp"
 #include "actors/runtime/embedded/conmon.hpp"
+#include "actors/runtime/embedded/container_log_writer.hpp"
 #include "actors/runtime/embedded/exec.hpp"
 #include "actors/runtime/embedded/log_rotation.hpp"
 #include "actors/runtime/embedded/overlay_probe.hpp"
@@ -97,8 +98,12 @@ error_or<> machine::resize(const sandbox_record& s, const policies::oci::resourc
 
 error_or<> machine::rotate_log(const container_record& c, std::uint32_t keep) {
   if (auto done = host_logs(where_.data).prepare(c.status.config.log_path); !done) return done;
-  return rotate_log_file(c.status.config.log_path, api::format_time(env_->now()), keep,
-                         [&] { return conmon_control(where_.container(c.status.id), conmon_reopen_log); });
+  const auto bundle = where_.container(c.status.id);
+  return rotate_log_file(c.status.config, api::format_time(env_->now()), keep, [&] {
+    // A log writer notices the new file by itself.
+    return container_log_writer(bundle).pid() != 0 ? create_log_file(c.status.config.log_path)
+                                                   : conmon_control(bundle, conmon_reopen_log);
+  });
 }
 
 std::vector<container_usage> machine::stats(const std::vector<sandbox_record>& sandboxes,

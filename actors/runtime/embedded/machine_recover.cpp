@@ -1,4 +1,5 @@
 #include "actors/runtime/embedded/conmon.hpp"
+#include "actors/runtime/embedded/container_log_writer.hpp"
 #include "actors/runtime/embedded/machine.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/owned/directory.hpp"
@@ -141,6 +142,7 @@ std::optional<container_record> machine::recover_container(const std::string& id
   if (is_running(status.pid, c.start_ticks)) resume_container(c);
   exits_.adopt(id, status.pid);
   exits_.adopt(id, conmon_pid(where_.container(id)));
+  exits_.adopt(id, container_log_writer(where_.container(id)).pid());
   return c;
 }
 

@@ -1,5 +1,7 @@
 #include "actors/runtime/embedded/machine.hpp"
+#include "actors/runtime/embedded/memory_program.hpp"
 #include "actors/runtime/embedded/pause.hpp"
+#include "actors/runtime/embedded/sandbox_files.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/host_logs.hpp"
 #include "net/netlink/namespace.hpp"
@@ -13,7 +15,6 @@
 #include <fmt/format.h>
 #include <future>
 #include <sched.h>
-#include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -26,7 +27,7 @@ namespace oci = policies::oci;
 
 error_or<> machine::write_sandbox_files(const sandbox_record& s) {
   auto& config = s.status.config;
-  auto directory = where_.sandbox(s.status.id);
+  auto directory = sandbox_files_directory(where_.sandbox(s.status.id));
   auto resolv = oci::resolv_conf(config.dns);
   if (resolv.empty()) resolv = files::read("/etc/resolv.conf", 64 * 1024).value_or("");
   auto hostname = config.hostname.empty() ? boost::asio::ip::host_name() : config.hostname;
@@ -50,28 +51,11 @@ error_or<> machine::mount_shm(const sandbox_record& s) {
 
 namespace {
 
-/// The program in memory that nobody can change. A container that shares the namespace reaches the file behind its
-/// first process, and the node runs that file for the next pod.
-int sealed_pause() {
-  constexpr unsigned executable = 0x10; // MFD_EXEC, which kernels before 6.3 do not know.
-  int fd = ::memfd_create("pause", MFD_CLOEXEC | MFD_ALLOW_SEALING | executable);
-  if (fd < 0) fd = ::memfd_create("pause", MFD_CLOEXEC | MFD_ALLOW_SEALING);
-  auto program = pause_program();
-  if (fd < 0 || ::write(fd, program.data(), program.size()) != std::ssize(program) || ::fchmod(fd, 0555) != 0 ||
-      ::fcntl(fd, F_ADD_SEALS, F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE) != 0)
-    return -1;
-  return fd;
-}
-
-/// Makes `path` lead there: the process is named after it.
-error_or<> place_pause(const std::string& path) {
-  static const int fd = sealed_pause();
-  if (fd < 0) return files::errno_failure("create the in-memory pause binary");
-  auto target = fmt::format("/proc/{}/fd/{}", ::getpid(), fd);
-  std::error_code ignored;
-  if (std::filesystem::read_symlink(path, ignored) == target) return {};
-  std::filesystem::remove(path, ignored);
-  if (::symlink(target.c_str(), path.c_str()) != 0) return files::errno_failure("symlink " + path);
+error_or<> mount_sandbox_files(const std::string& sandbox) {
+  const auto etc = sandbox + "/etc";
+  if (auto made = files::make_directories(etc); !made) return made;
+  if (::mount("tmpfs", etc.c_str(), "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "mode=711,size=256k") != 0)
+    return files::errno_failure("mount " + etc);
   return {};
 }
 
@@ -80,7 +64,8 @@ error_or<> place_pause(const std::string& path) {
 /// The first process of the pod's pid namespace: it reaps orphans, and the namespace lives as long as it does.
 error_or<> machine::start_pause(sandbox_record& s) {
   auto program = where_.run + "/pause";
-  if (auto done = place_pause(program); !done) return done;
+  static const memory_program binary("pause", pause_program());
+  if (auto done = binary.link_from(program); !done) return done;
   const auto start = [&]() -> error_or<> {
     if (::unshare(CLONE_NEWPID) != 0) return files::errno_failure("unshare");
     auto started = net::process::start({.argv = {program}, .new_session = true});
@@ -134,6 +119,7 @@ error_or<sandbox_record> machine::make_sandbox(sandbox_record s) {
                              net::process::in_user_namespace() ? "0 65535" : "0 2147483647");
     }
     if (auto done = netlink::make_namespaces(spaces); !done) return done;
+    if (auto done = mount_sandbox_files(directory); !done) return done;
     if (auto done = write_sandbox_files(s); !done) return done;
     if (!config.host_ipc)
       if (auto done = mount_shm(s); !done) return done;
@@ -173,8 +159,10 @@ error_or<> machine::stop_sandbox(const sandbox_record& s) {
     (void)::waitpid(static_cast<pid_t>(s.pause_pid), nullptr, 0);
   }
   if (!config.host_network) note(network_.detach(s));
-  for (auto* name : {"/net", "/ipc", "/uts", "/user"}) note(netlink::unpin(directory + name));
-  note(net::owned::directory(directory).unmount("shm")); // Its files would keep using memory.
+  for (auto* name : {"/net", "/ipc", "/uts", "/user"})
+    note(netlink::unpin(directory + name));
+  for (const auto* name : {"shm", "etc"}) // Their files would keep using memory.
+    note(net::owned::directory(directory).unmount(name));
   if (files::exists(directory)) {
     stopped.pause_pid = 0;
     if (out) stopped.pod_cidr.clear(), stopped.network.clear();

@@ -124,8 +124,8 @@ error_or<image_store::names> image_store::load_saved(const std::string& director
 error_or<image_store::names> image_store::load(const std::string& path) {
   std::error_code ec;
   if (std::filesystem::is_directory(path, ec)) return load_layout(path);
-  if (!std::filesystem::is_regular_file(path, ec))
-    return failure(fmt::format("{}: no such file or directory", path));
+  if (!std::filesystem::is_regular_file(path, ec)) return failure(fmt::format("{}: no such file or directory", path));
+  work_directory::remove_abandoned(directory_); // An interrupted import leaves its unpacked archive.
   work_directory work(directory_);
   if (auto done = unpack_archive(path, work.path()); !done) return tl::unexpected(done.error());
   // docker writes both forms into one archive; only its own has all names.

@@ -1,6 +1,7 @@
 #include "actors/runtime/interface/host_logs.hpp"
 #include "actors/runtime/interface/layout.hpp"
 #include "net/owned/directory.hpp"
+#include "policies/text/strings.hpp"
 #include <climits>
 #include <filesystem>
 #include <fmt/format.h>
@@ -93,12 +94,9 @@ std::vector<std::string> host_logs::remove_all() const {
   return errors;
 }
 
-error_or<> remove_pod_logs(const std::string& logs_dir, std::string_view path) {
-  // The rotated files of a run are removed with its log.
-  if (const fs::path log(path); log.has_parent_path() && log.extension() == ".log")
-    for (const auto& file : files::names(logs_dir / log.parent_path()))
-      if (file.starts_with(log.filename().string() + "."))
-        if (auto done = remove_pod_logs(logs_dir, (log.parent_path() / file).string()); !done) return done;
+namespace {
+
+error_or<> remove_log_path(const std::string& logs_dir, std::string_view path) {
   const auto name = path.substr(0, path.find('/'));
   const auto pod = host_log_directory(fs::path(logs_dir) / name);
   if (!pod.empty()) {
@@ -110,6 +108,21 @@ error_or<> remove_pod_logs(const std::string& logs_dir, std::string_view path) {
       if (fs::read_symlink(links / link, ignored).parent_path().parent_path() == pod) ::unlink((links / link).c_str());
   }
   return net::owned::directory(logs_dir).remove(path);
+}
+
+} // namespace
+
+error_or<> remove_pod_logs(const std::string& logs_dir, std::string_view path) {
+  if (const fs::path log(path); log.has_parent_path() && log.extension() == ".log") {
+    const auto name = log.filename().string();
+    const auto attempt = text::leading_number<std::uint64_t>(name);
+    for (const auto& file : files::names(logs_dir / log.parent_path())) {
+      const bool is_earlier = file[0] >= '0' && file[0] <= '9' && text::leading_number<std::uint64_t>(file) < attempt;
+      if (!is_earlier && !file.starts_with(name + ".")) continue;
+      if (auto done = remove_log_path(logs_dir, (log.parent_path() / file).string()); !done) return done;
+    }
+  }
+  return remove_log_path(logs_dir, path);
 }
 
 } // namespace troupe::actors::runtime

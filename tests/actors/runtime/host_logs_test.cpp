@@ -83,5 +83,14 @@ TEST_F(host_logs_test, the_rotated_files_of_a_run_are_removed_with_its_log) {
   EXPECT_EQ(files::names(container), names{"10.log"});
 }
 
+TEST_F(host_logs_test, the_logs_of_forgotten_runs_are_removed_with_a_later_one) {
+  run("a", "web", "1");
+  const auto container = host + "/pods/shop_web_uid/app/";
+  for (const auto* name : {"2.log.20260101-000001", "9.log", "10.log"})
+    ASSERT_TRUE(files::write(container + name, ""));
+  EXPECT_TRUE(remove_pod_logs(dir + "/a/logs/pods", "shop_web_uid/app/9.log"));
+  EXPECT_EQ(files::names(container), names{"10.log"});
+}
+
 } // namespace
 } // namespace troupe::actors::runtime

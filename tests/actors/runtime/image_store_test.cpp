@@ -307,6 +307,9 @@ TEST_F(image_store_test, unfinished_work_of_dead_processes_is_removed) {
   const work_directory in_use((dir / "images").string());
   store->clean();
   EXPECT_EQ(files::names((dir / "images/tmp").string()), std::vector{fs::path(in_use.path()).filename().string()});
+  ASSERT_TRUE(files::make_directories(dir / "images/tmp/999999999-2") && files::write(dir / "bad.tar", "no archive"));
+  EXPECT_FALSE(store->load(dir / "bad.tar"));
+  EXPECT_EQ(files::names(dir / "images/tmp").size(), 1U) << "an import removes what an interrupted one has left";
 }
 
 } // namespace

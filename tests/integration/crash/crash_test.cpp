@@ -201,10 +201,10 @@ TEST_F(runtime_crash, a_lost_or_truncated_state_file_leaks_nothing_and_harms_no_
                                    "rm run/*run*/$C/stat*",
                                    "truncate -s 9 run/boot_id data/images/index.json run/ipam/*/10.*"};
   if (is_nightly())
-    for (auto* file :
-         {"run/boot_id", "run/s/$S/state.json", "run/s/$S/hostname", "run/s/$S/resolv.conf", "run/c/$C/state.json",
-          "run/c/$C/config.json", "run/c/$C/pid", "run/c/$C/conmon.pid", "run/*run*/$C/stat*", "run/ipam/*/10.*",
-          "run/ipam/*/last_reserved_ip.0", "data/images/index.json", "data/images/index.backup.json"})
+    for (auto* file : {"run/boot_id", "run/s/$S/state.json", "run/s/$S/etc/hostname", "run/s/$S/etc/resolv.conf",
+                       "run/c/$C/state.json", "run/c/$C/config.json", "run/c/$C/pid", "run/c/$C/conmon.pid",
+                       "run/*run*/$C/stat*", "run/ipam/*/10.*", "run/ipam/*/last_reserved_ip.0",
+                       "data/images/index.json", "data/images/index.backup.json"})
       for (auto* command : {"rm", "truncate -s 0", "truncate -s 2"})
         damages.push_back(fmt::format("{} {}", command, file));
   with_neighbor([&] {

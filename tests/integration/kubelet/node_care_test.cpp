@@ -27,19 +27,12 @@ struct node_care : embedded {
   }
 };
 
-TEST_F(node_care, a_large_log_is_rotated_and_the_older_files_are_compressed) {
-  pod("chatty",
-      R"("command":["sh","-c","while :; do echo 0123456789012345678901234567890123456789; sleep 0.001; done"])");
-  ASSERT_TRUE(eventually([&] {
-    auto names = log_names("chatty");
-    return std::count_if(names.begin(), names.end(), [](auto& n) { return n.ends_with(".gz"); }) >= 1;
+TEST_F(node_care, a_large_log_is_rotated) {
+  pod("chatty", R"("command":["sh","-c","seq 100000; sleep 1000"])");
+  EXPECT_TRUE(eventually([&] {
+    const auto names = log_names("chatty");
+    return names.size() == 5 && names.front() == "0.log";
   }));
-  std::vector<std::string> names;
-  EXPECT_TRUE(eventually([&] { // Between the renaming and the next line there is none.
-    names = log_names("chatty");
-    return std::count(names.begin(), names.end(), "0.log") == 1;
-  }));
-  EXPECT_LE(names.size(), 6u) << "five, and one that is being compressed";
 }
 
 TEST_F(node_care, a_pod_that_fills_its_volume_is_evicted) {

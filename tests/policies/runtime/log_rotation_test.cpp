@@ -5,42 +5,33 @@ namespace troupe::policies::oci {
 namespace {
 
 using names = std::vector<std::string>;
+using sizes = std::vector<log_file_size>;
 
-struct rotation_case {
-  const char* name;
-  names present;
-  std::uint32_t keep = 5;
-  names remove = {}, compress = {};
-};
-
-TEST(log_rotation, the_oldest_go_and_all_but_the_newest_are_compressed) {
-  const rotation_case cases[] = {
-    {.name = "a first rotation finds nothing old", .present = {"0.log"}},
-    {.name = "what was rotated last is compressed now",
-     .present = {"0.log", "0.log.20260101-000000"},
-     .compress = {"0.log.20260101-000000"}},
-    {.name = "compressed ones stay as they are",
-     .present = {"0.log", "0.log.20260101-000000.gz", "0.log.20260102-000000"},
-     .compress = {"0.log.20260102-000000"}},
-    {.name = "with the present one and the one to come there are five",
-     .present = {"0.log", "0.log.1.gz", "0.log.2.gz", "0.log.3.gz", "0.log.4"},
-     .remove = {"0.log.1.gz"},
-     .compress = {"0.log.4"}},
-    {.name = "two files leave no room for a third", .present = {"0.log", "0.log.1"}, .keep = 2, .remove = {"0.log.1"}},
-    {.name = "what an interrupted compression left is cleaned up",
-     .present = {"0.log", "0.log.1", "0.log.1.gz", "0.log.2.gz.tmp"},
-     .remove = {"0.log.1", "0.log.2.gz.tmp"}},
-    {.name = "files of other runs are not ours", .present = {"1.log", "1.log.1", "0.log"}},
-  };
-  for (auto& c : cases) {
-    auto plan = plan_rotation(c.present, "0.log", c.keep);
-    EXPECT_EQ(plan.remove, c.remove) << c.name;
-    EXPECT_EQ(plan.compress, c.compress) << c.name;
-  }
+TEST(log_rotation, rotated_files_are_listed_once_and_oldest_first) {
+  EXPECT_EQ(rotated_files({"0.log", "0.log.20", "1.log", "1.log.21.000000001", "1.log.21.gz", "1.log.22", "1.log.22.gz",
+                           "1.log.23.gz.tmp", "1.log.tmp"},
+                          "1.log"),
+            (names{"1.log.21.gz", "1.log.21.000000001", "1.log.22"}));
 }
 
-TEST(log_rotation, a_rotated_file_is_named_by_its_time) {
-  EXPECT_EQ(rotated_name("0.log", "2026-11-22T16:02:28Z"), "0.log.20261122-160228");
+TEST(log_rotation, a_new_name_sorts_last_whatever_the_clock_says) {
+  const auto time = "2026-11-22T16:02:28Z";
+  EXPECT_EQ(rotated_name({"0.log"}, "0.log", time), "0.log.20261122-160228");
+  EXPECT_EQ(rotated_name({"0.log.20261122-160228"}, "0.log", time), "0.log.20261122-160228.000000001");
+  EXPECT_EQ(rotated_name({"0.log.20300101-000000.000000009"}, "1.log", time), "1.log.20300101-000000.000000010");
+}
+
+TEST(log_rotation, the_oldest_lines_of_all_runs_are_removed_first) {
+  const auto plan = [](const sizes& files, log_limits limits = {10, 3}) {
+    return plan_log_cleanup(files, "1.log", limits);
+  };
+  EXPECT_EQ(plan({{"1.log", 9}, {"1.log.21", 10}, {"1.log.22", 10}}), sizes{});
+  EXPECT_EQ(plan({{"1.log.21", 1}, {"1.log.22", 1}, {"1.log.23", 1}}), (sizes{{"1.log.21", 0}}));
+  EXPECT_EQ(plan({{"1.log.21", 10}, {"1.log.22", 500}}), (sizes{{"1.log.22", 20}, {"1.log.21", 0}}));
+  EXPECT_EQ(plan({{"0.log", 4}, {"0.log.21", 10}, {"1.log.22", 10}}), (sizes{{"0.log.21", 6}}));
+  EXPECT_EQ(plan({{"1.log.21.gz", 10}, {"1.log.22", 15}}), (sizes{{"1.log.21.gz", 0}}));
+  EXPECT_EQ(plan({{"0.log", 99}, {"1.log.21", 10}}), sizes{}) << "the newest rotated file stays";
+  EXPECT_EQ(plan({{"1.log.21", 500}, {"1.log.22", 500}}, {0, 2}), (sizes{{"1.log.21", 0}}));
 }
 
 } // namespace
