@@ -3,7 +3,6 @@
 #include <condition_variable>
 #include <csignal>
 #include <mutex>
-#include <spdlog/logger.h>
 #include <thread>
 #include <utility>
 

@@ -1,7 +1,7 @@
 #pragma once
 #include <chrono>
 #include <memory>
-#include <spdlog/common.h>
+#include <spdlog/logger.h>
 
 namespace troupe::net::process {
 

@@ -7,9 +7,17 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+
+namespace troupe::actors::runtime {
+
+namespace {
+
+using net::process::fd;
+
+/// The compiled container_log_writer.c.
+constexpr unsigned char log_writer_program[] = {
 #include TROUPE_LOG_WRITER_PROGRAM
-}
-;
+};
 
 error_or<> create_log_pipe(const std::string& path) {
   if (::mkfifo(path.c_str(), 0600) != 0 && errno != EEXIST) return files::errno_failure("create " + path);
