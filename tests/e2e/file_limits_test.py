@@ -13,6 +13,7 @@ from fleet import API_PORT, Fleet
 from harness import expect, expect_equal, expect_in, expect_not_in, pod, wait_for
 from hosts import Hosts
 from long_tests import release_only
+from pod_sockets import take_down
 
 RUNS = "hosts"
 NEEDS = ("image",)
@@ -82,7 +83,7 @@ def test_logs_and_writable_host_files_stay_within_their_limits(c: Any) -> None:
         with k.stream("logs", "-f", "burst") as follower:
             step("seq 60000")
             follower.until("\n60000\n")
-        logs = f"/proc/{host.pid}/root/var/log/pods/default_burst_*/main/*"
+        logs = f"{host.data}/logs/pods/default_burst_*/main/*"
         wait_for("a rotation", lambda: len(glob.glob(logs)) > 1)
         for options in ((), ("--since=1h",), ("--tail=60000",)):
             expect_numbers_up_to(k.run("logs", "burst", *options), 60_000, at_least=60_000)
@@ -102,6 +103,7 @@ def test_logs_and_writable_host_files_stay_within_their_limits(c: Any) -> None:
         expect_numbers_up_to(wait_for("the log", lambda: k.call("logs", "burst").stdout), 300_000, at_least=50_000)
         check_restarts(k, host)
         expect_not_in("LogNotRotated", fleet.processes[host].text())
+        take_down(fleet, host)
 
 
 @release_only("file_limits.logs_and_writable_host_files_stay_within_their_limits")
