@@ -69,6 +69,8 @@ child_list ingress_children(const process_config& host, const std::vector<polici
     config.node_name = host.node_name;
     config.has_node = host.worker;
     config.node_ip = host.node_ip;
+    config.own_ports = protected_ports(listeners);
+    config.own_ports.insert(config.own_ports.end(), {config.http_port, config.https_port});
     config.make_driver = ingress::haproxy_driver(env, host.run_dir,
                                                  {.directory = {},
                                                   .http_port = config.http_port,
@@ -111,6 +113,15 @@ child_list service_children(const process_config& host, const std::vector<polici
     const auto all = net::netlink::addresses();
     return !ip.loopback() && (!all || std::ranges::count(*all, ip, &net::netlink::address::ip) > 0);
   };
+  config.host_addresses = [] {
+    std::set<text::ip_address> out;
+    if (const auto all = net::netlink::addresses())
+      for (const auto& each : *all)
+        if (!each.ip.link_local()) out.insert(each.ip);
+    return out;
+  };
+  if (const auto& router = host.options.get<ingress::router_config>(); host.runs(component::ingress))
+    config.ingress_ports = {router.http_port, router.https_port};
   if (host.runs(component::proxy))
     return {{.name = "proxy", .make = [=](auto* parent) { return spawn_proxy(*parent, env, directory, config); }}};
   child_list out{cleanup_child("proxy", env, [instance = host.instance] { return remove_rules(instance); })};

@@ -59,8 +59,7 @@ std::optional<text::ip_address> bound_address(const planned_listener& listener) 
 std::vector<std::uint16_t> protected_ports(const std::vector<planned_listener>& listeners) {
   std::vector<std::uint16_t> out;
   for (const auto& each : listeners)
-    if (each.port != 0 && each.kind != listener_kind::proxy_health && each.kind != listener_kind::proxy_metrics)
-      out.push_back(each.port);
+    if (each.port != 0) out.push_back(each.port);
   return out;
 }
 

@@ -27,7 +27,7 @@ struct planned_listener {
 /// Returns the address that the listener binds, or nothing if it is not an IP address.
 [[nodiscard]] std::optional<text::ip_address> bound_address(const planned_listener& listener);
 
-/// Returns the ports that no pod or Service may take. Those of the Service proxy are left to a replacement for it.
+/// Returns the ports of the listeners, which no pod or Service may take. `host_port_use` adds the fixed ones.
 [[nodiscard]] std::vector<std::uint16_t> protected_ports(const std::vector<planned_listener>& listeners);
 
 /// Fails if two required listeners need the same address and port.

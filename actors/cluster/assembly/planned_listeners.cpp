@@ -1,7 +1,7 @@
 #include "actors/cluster/assembly/planned_listeners.hpp"
-#include "actors/proxy/services/proxy_status.hpp"
 #include "actors/store/component.hpp"
 #include "actors/store/etcd/listener.hpp"
+#include "policies/api/services/host_ports.hpp"
 #include "policies/api/services/serving_hosts.hpp"
 #include "policies/framework/kubelet_port.hpp"
 
@@ -24,8 +24,8 @@ std::vector<policies::planned_listener> planned_listeners(const cluster_config& 
   // The cluster can place the DNS server here at any time, without a restart.
   out.push_back({listener_kind::dns, config.node_ip, policies::services::cluster_dns_port});
   if (config.runs(component::proxy)) {
-    out.push_back({listener_kind::proxy_health, address, proxy::proxy_health_port});
-    out.push_back({listener_kind::proxy_metrics, loopback, proxy::proxy_metrics_port});
+    out.push_back({listener_kind::proxy_health, address, policies::services::proxy_health_port});
+    out.push_back({listener_kind::proxy_metrics, loopback, policies::services::proxy_metrics_port});
   }
   return out;
 }

@@ -97,7 +97,7 @@ api::object_ptr router_state::machine_node() {
 void router_state::translate() {
   const policies::gateway::node_view view{
       tables[service_type], tables[slice_type], machine_node(),
-      [](std::string_view text) { return text::decode_base64_strict(text).value_or(""); }};
+      [](std::string_view text) { return text::decode_base64_strict(text).value_or(""); }, config.own_ports};
   auto& served = tables[model::served_type];
   auto ingresses = served;
   for (auto& each : served)

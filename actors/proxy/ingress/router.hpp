@@ -23,6 +23,7 @@ struct router_config {
   caf::timespan retry_min = std::chrono::milliseconds(500), retry_max = std::chrono::seconds(10);
   std::string trusted_proxies{};
   bool denies_external_names = false;
+  std::vector<std::uint16_t> own_ports{}; ///< No Gateway may listen on these.
 };
 
 /// Keeps the node's proxy like the ingresses and Gateways of our classes, tells their owners what is wrong, and says

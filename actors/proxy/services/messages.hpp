@@ -7,6 +7,7 @@
 #include <caf/typed_actor.hpp>
 #include <chrono>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -50,6 +51,9 @@ struct proxy_config {
   std::uint16_t api_port = 0; ///< Of the API server in this process, or 0
   /// Returns whether pods can reach the host at an address. If it is null, they always can.
   bool (*is_host_address)(const text::ip_address&) = nullptr;
+  /// Returns all addresses of the host, because its Node lists only some. May be null.
+  std::set<text::ip_address> (*host_addresses)() = nullptr;
+  std::set<std::uint16_t> ingress_ports{}; ///< A health check port would keep the first Ingress from getting these.
 };
 
 } // namespace troupe::actors::proxy

@@ -16,6 +16,7 @@
 #include "policies/proxy/services/proxy_health.hpp"
 #include <algorithm>
 #include <charconv>
+#include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::proxy {
@@ -37,6 +38,8 @@ api::json::object describe(const proxy_state& s) {
 
 namespace services_policy = policies::services;
 namespace nft = net::nftables;
+
+constexpr const char* too_many_health_ports = "TooManyHealthCheckPorts";
 
 /// 0 if the URL has no port.
 std::uint16_t port_in_url(std::string_view url) {
@@ -81,6 +84,7 @@ proxy_actor::behavior_type proxy(proxy_state::self_pointer self, environment_ptr
   if (policies::services::has_ipv6(s.config.service_cidr)) s.health = health_ports("::");
   s.outlying = policies::services::outlying_addresses(s.config.service_cidr);
   if (s.config.has_node) s.local_node = s.config.node_name;
+  if (s.config.host_addresses) s.host_addresses = s.config.host_addresses();
   s.kernel = std::move(kernel);
   // They end together: without its kernel actor a proxy does not know what the table holds, and the kernel actor has a
   // thread that nobody else would end.
@@ -243,6 +247,7 @@ void proxy_state::update_reserved() {
     if (auto address = services_policy::parse_address(text)) next.nodes.insert(*address);
   };
   std::ranges::for_each(services_policy::comma_separated(config.node_ip), add_address);
+  next.host = host_addresses;
   next.tcp_ports.insert(config.own_ports.begin(), config.own_ports.end());
   for (auto& member : members) {
     if (member.removed) continue;
@@ -282,6 +287,7 @@ std::size_t proxy_state::plan_service(const api::object_key& key) {
     next = services_policy::routes_of(*service, of_service, view);
     if (config.answers_health_checks) check = services_policy::health_check_of(*service, of_service, view.node);
   }
+  serve_health_check(key, std::move(check), next.problems);
   if (next.problems.empty()) {
     problems.erase(key);
   } else if (recorder && std::exchange(problems[key], next.problems) != next.problems) {
@@ -290,9 +296,34 @@ std::size_t proxy_state::plan_service(const api::object_key& key) {
   std::size_t entries = 0;
   for (auto& [front, route] : next.routes)
     entries += 1 + route.endpoints.size();
-  health.set(key, std::move(check));
   routes.replace(key, std::move(next));
   return entries;
+}
+
+void proxy_state::serve_health_check(const api::object_key& key, std::optional<services_policy::health_check> check,
+                                     std::map<std::string, std::string>& warnings) {
+  const std::uint16_t port = check ? check->port : 0;
+  if (check) {
+    const auto use = config.ingress_ports.contains(port) ? std::string_view("is reserved for Ingresses")
+                                                         : reserved.node_port_conflict(true, port);
+    if (!use.empty()) {
+      warnings.try_emplace("AddressReserved",
+                           fmt::format("healthCheckNodePort {} is not served, because it {}", port, use));
+      check.reset();
+    }
+  }
+  if (const auto served = health.set(key, std::move(check)); !served)
+    warnings[too_many_health_ports] = fmt::format("healthCheckNodePort {} is not served: {}", port, served.error());
+}
+
+void proxy_state::update_host_addresses() {
+  if (!config.host_addresses) return;
+  auto current = config.host_addresses();
+  // An empty set means that the kernel could not be asked.
+  if (current.empty() || current == host_addresses) return;
+  host_addresses = std::move(current);
+  reserved_stale = true;
+  settle();
 }
 
 void proxy_state::report_problems(const api::object_key& key) {
@@ -349,6 +380,9 @@ void proxy_state::check() {
   check_timer.start(tick_delay(self->clock(), config.check));
   if (std::exchange(config.awaits_dns, false)) settle();
   update_fallback_address();
+  update_host_addresses();
+  for (const auto& [key, warnings] : problems)
+    if (!health.is_full() && warnings.contains(too_many_health_ports) && dirty.insert(key).second) settle();
   const auto opened = health.open_missing();
   health::reporter(*self).set(health::health_check_port_closed, config.node_name,
                               opened ? "" : opened.error().message());

@@ -9,6 +9,7 @@
 #include "actors/framework/informer/interface.hpp"
 #include "actors/framework/informer/pending_causes.hpp"
 #include "actors/proxy/interface/service_proxy.hpp"
+#include "actors/proxy/services/health_ports.hpp"
 #include "actors/proxy/services/messages.hpp"
 #include "actors/proxy/services/proxy_status.hpp"
 #include "actors/proxy/sync_loop.hpp"
@@ -48,7 +49,8 @@ struct proxy_state {
   std::string local_zone;
   bool local_dns = false; ///< this process has a DNS server
   std::optional<text::ip_address> fallback_address; ///< See `routes_view`.
-  node_list members; ///< includes control-plane nodes that have no Node object
+  node_list members;                                ///< includes control-plane nodes that have no Node object
+  std::set<text::ip_address> host_addresses;
   policies::services::reserved_addresses reserved;
   policies::services::node_port_index node_ports;
   bool reserved_stale = true; ///< `nodes` or `members` have changed since `reserved` was computed
@@ -72,6 +74,9 @@ private:
   void update_local_node();
   void update_reserved();
   std::size_t plan_service(const api::object_key& key);
+  void serve_health_check(const api::object_key& key, std::optional<policies::services::health_check> check,
+                          std::map<std::string, std::string>& warnings);
+  void update_host_addresses();
   void report_problems(const api::object_key& key);
   void touch_service(const informer::change& c);
   void touch_slice(const informer::change& c);

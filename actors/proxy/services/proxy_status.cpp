@@ -2,6 +2,7 @@
 #include "actors/framework/metrics/instruments.hpp"
 #include "actors/framework/metrics/process.hpp"
 #include "net/http/server.hpp"
+#include "policies/api/services/host_ports.hpp"
 #include "policies/framework/metrics/exposition.hpp"
 #include "policies/proxy/services/proxy_health.hpp"
 #include "policies/text/error.hpp"
@@ -99,11 +100,11 @@ proxy_status::~proxy_status() = default;
 
 void proxy_status::open_ports() {
   if (impl_->health_address.empty()) return;
-  impl_->health_port.open(impl_->health_address, proxy_health_port,
+  impl_->health_port.open(impl_->health_address, policies::services::proxy_health_port,
                           [self = impl_.get()](const net::http::request& request, const net::http::responder& to) {
                             self->serve_health(request, to);
                           });
-  impl_->metrics_port.open("127.0.0.1", proxy_metrics_port, serve_proxy_metrics);
+  impl_->metrics_port.open("127.0.0.1", policies::services::proxy_metrics_port, serve_proxy_metrics);
 }
 
 void proxy_status::set_node_eligible(bool eligible) {
@@ -137,53 +138,6 @@ void proxy_status::sync_finished() {
   impl_->health.last_updated = now;
   impl_->health.pending_since.reset();
   impl_->publish();
-}
-
-using policies::services::health_check;
-
-struct health_ports::listener {
-  std::atomic<std::shared_ptr<const health_check>> answer;
-  std::unique_ptr<net::http::server> server; ///< null while the port is somebody else's; ends before `answer`
-
-  error_or<> open(const std::string& address) {
-    const auto config = status_server_config(address, answer.load()->port);
-    auto started = net::http::server::start(config, [this](const net::http::request&, const net::http::responder& to) {
-      auto now = answer.load();
-      to.respond(now->status,
-                 {{"Content-Type", "application/json"},
-                  {"X-Content-Type-Options", "nosniff"},
-                  {"X-Load-Balancing-Endpoint-Weight", std::to_string(now->endpoints)}},
-                 now->body);
-    });
-    if (!started) return tl::unexpected(started.error());
-    server = std::move(*started);
-    return {};
-  }
-};
-
-void health_ports::set(const api::object_key& service, std::optional<health_check> check) {
-  if (auto old = ports_.find(service);
-      old != ports_.end() && (!check || old->second->answer.load()->port != check->port))
-    ports_.erase(old);
-  if (!check) return;
-  auto [at, fresh] = ports_.try_emplace(service);
-  if (fresh) at->second = std::make_shared<listener>();
-  at->second->answer = std::make_shared<const health_check>(std::move(*check));
-  if (!fresh) return;
-  if (auto opened = at->second->open(address_); !opened)
-    spdlog::warn("proxy: health_port_closed service={} error=\"{}\"", service.text(), opened.error());
-}
-
-error_or<> health_ports::open_missing() {
-  error_or<> result;
-  for (auto& [service, port] : ports_) {
-    if (port->server) continue;
-    if (const auto opened = port->open(address_))
-      spdlog::info("proxy: health_port_opened service={}", service.text());
-    else if (result)
-      result = failure("Service " + service.text(), opened.error());
-  }
-  return result;
 }
 
 } // namespace troupe::actors::proxy

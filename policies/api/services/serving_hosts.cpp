@@ -1,4 +1,5 @@
 #include "policies/api/services/serving_hosts.hpp"
+#include "policies/api/services/host_ports.hpp"
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -49,13 +50,11 @@ bool is_default_node_port(std::int64_t port) { return port >= 30'000 && port <= 
 } // namespace
 
 std::string_view fixed_port_use(bool tcp, std::int64_t port) noexcept {
-  constexpr std::int64_t ssh = 22;
-  if (tcp ? port == cluster_dns_port : std::ranges::count(cluster_udp_ports, port) > 0)
-    return "is in use by the cluster itself";
+  if (tcp)
+    if (const auto use = host_port_use(port, std::array{cluster_dns_port}); !use.empty()) return use;
+  if (!tcp && std::ranges::count(cluster_udp_ports, port) > 0) return "is in use by the cluster itself";
   // Otherwise a later node port, even a random one, would displace the Service.
-  if (is_default_node_port(port)) return "is reserved for node ports";
-  if (tcp && port == ssh) return "is reserved for SSH";
-  return {};
+  return is_default_node_port(port) ? "is reserved for node ports" : "";
 }
 
 void reserved_addresses::add_node(corev1::node node) {
@@ -74,7 +73,7 @@ std::string_view reserved_addresses::conflict(const ip_address& address, bool tc
   if (cluster_ips.contains(address)) return "is the cluster IP of a Service";
   for (auto& range : ranges)
     if (range.contains(widened(address))) return "is in the Service CIDR or the pod CIDR";
-  if (!nodes.contains(address)) return {};
+  if (!nodes.contains(address) && (from_balancer || !host.contains(address))) return {};
   if (tcp && tcp_ports.contains(port)) return "is in use by the cluster itself";
   if (auto found = ingress_ports.find(address);
       tcp && !from_balancer && found != ingress_ports.end() && found->second.contains(port))
@@ -83,8 +82,10 @@ std::string_view reserved_addresses::conflict(const ip_address& address, bool tc
 }
 
 std::string_view reserved_addresses::node_port_conflict(bool tcp, std::uint16_t port) const {
-  if (is_default_node_port(port)) return {};
-  return tcp && tcp_ports.contains(port) ? "is in use by the cluster itself" : fixed_port_use(tcp, port);
+  if (tcp && tcp_ports.contains(port)) return "is in use by the cluster itself";
+  if (tcp && std::ranges::any_of(ingress_ports, [&](const auto& each) { return each.second.contains(port); }))
+    return "serves Ingresses";
+  return is_default_node_port(port) ? std::string_view() : fixed_port_use(tcp, port);
 }
 
 std::set<api::object_key> node_port_index::update(const api::object_key& key, const api::object* service) {

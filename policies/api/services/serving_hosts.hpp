@@ -59,13 +59,15 @@ struct reserved_addresses {
   std::set<ip_address> nodes;        ///< the addresses of all nodes
   std::set<std::uint16_t> tcp_ports; ///< the API, link, kubelet and etcd ports of all nodes
   std::map<ip_address, std::set<std::uint16_t>> ingress_ports;
+  /// All addresses of this host. Only external IPs must avoid them, because kube-vip adds a load balancer's here.
+  std::set<ip_address> host{};
 
   void add_node(corev1::node node);
   /// Why the destination is reserved; empty if it is free. Ingress ports are free for `from_balancer`, because a load
   /// balancer grants them only to a Gateway or before the first Ingress exists.
   [[nodiscard]] std::string_view conflict(const ip_address& address, bool tcp, std::uint16_t port,
                                           bool from_balancer) const;
-  /// Why a node port outside the default range cannot be served; empty if it can.
+  /// Why a node port or health check port cannot be served; empty if it can.
   [[nodiscard]] std::string_view node_port_conflict(bool tcp, std::uint16_t port) const;
   bool operator==(const reserved_addresses&) const = default;
 };

@@ -2,6 +2,7 @@
 #include "policies/api/schema/fingerprint.hpp"
 #include "policies/api/services/balanced_service.hpp"
 #include "policies/api/services/cluster_ips.hpp"
+#include "policies/api/services/host_ports.hpp"
 #include "policies/cloud_controller/balancer.hpp"
 #include "policies/proxy/interface/routes.hpp"
 #include <algorithm>
@@ -139,6 +140,8 @@ void add_relayed(std::vector<relayed_port>& out, corev1::service service, corev1
   for (const auto each : ports) {
     auto protocol = services::port_protocol(each);
     auto number = each.port();
+    // The relay's socket would keep the port's server from listening on all addresses. The Service proxy reports it.
+    if (protocol == "TCP" && !services::host_port_use(number).empty()) continue;
     if (protocol != "SCTP" && served.contains(protocol, number))
       out.push_back({protocol == "UDP", static_cast<std::uint16_t>(number), targets[0].v4(), sources});
   }

@@ -1,4 +1,5 @@
 #include "policies/kubelet/pod/admission.hpp"
+#include "policies/api/services/host_ports.hpp"
 #include "policies/kubelet/pod/pod_network.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include <algorithm>
@@ -28,10 +29,11 @@ error_or<> check_node_host_ports(corev1::pod pod, const node_abilities& node) {
                                host_ports_max));
   for (auto& port : ports) {
     const bool tcp = port.proto == oci::protocol::tcp;
-    auto& taken = tcp ? node.own_tcp_ports : node.own_udp_ports;
-    if (port.proto != oci::protocol::sctp && std::ranges::find(taken, port.host_port) != taken.end())
-      return failure(fmt::format("hostPort {}/{} is in use by the cluster itself; choose another port", port.host_port,
-                                 tcp ? "TCP" : "UDP"));
+    auto use = tcp ? services::host_port_use(port.host_port, node.own_tcp_ports) : std::string_view();
+    if (port.proto == oci::protocol::udp && std::ranges::count(node.own_udp_ports, port.host_port) > 0)
+      use = "is in use by the cluster itself";
+    if (!use.empty())
+      return failure(fmt::format("hostPort {}/{} {}; choose another port", port.host_port, tcp ? "TCP" : "UDP", use));
   }
   return {};
 }

@@ -1,5 +1,6 @@
 #include "policies/proxy/gateway/served_gateway.hpp"
 #include "policies/api/services/balanced_service.hpp"
+#include "policies/api/services/host_ports.hpp"
 #include "policies/proxy/gateway/entrance.hpp"
 #include "policies/proxy/gateway/route_rule.hpp"
 #include "policies/proxy/ingress/translation.hpp"
@@ -173,7 +174,13 @@ void translate(const api::object& copy, const node_view& view, ingress::translat
   for (auto& listener : list_at(copy.body(), {"listeners"})) {
     auto* name = std::ranges::find(protocol_names, api::string_at(listener, {"protocol"}));
     if (name == std::end(protocol_names)) continue; // Of a later release.
-    auto& frontend = to.table.frontends[static_cast<std::uint16_t>(api::int_at(listener, {"proxyPort"}))];
+    const auto node_port = api::int_at(listener, {"proxyPort"});
+    if (const auto use = services::host_port_use(node_port, view.own_ports); !use.empty()) {
+      to.problems.insert(
+          {copy.key(), "AddressReserved", fmt::format("node port {} is not served, because it {}", node_port, use)});
+      continue;
+    }
+    auto& frontend = to.table.frontends[static_cast<std::uint16_t>(node_port)];
     frontend.speaks = static_cast<http_routes::protocol>(name - protocol_names);
     frontend.public_port = static_cast<std::uint16_t>(api::int_at(listener, {"port"}));
     frontend.on_node_address = reader.has_node_address();

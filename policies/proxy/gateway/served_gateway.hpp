@@ -16,6 +16,7 @@ struct node_view {
   const api::object_table &services, &slices;
   api::object_ptr node; ///< this one; may be null
   ingress::decoder decode;
+  std::vector<std::uint16_t> own_ports{}; ///< Of the node's listeners and its Ingresses
 };
 
 /// Adds the frontends of such a copy, with their backends and certificates.

@@ -1,6 +1,7 @@
 #include "policies/proxy/interface/routes.hpp"
 #include "policies/api/services/balanced_service.hpp"
 #include "policies/api/services/cluster_ips.hpp"
+#include "policies/api/services/host_ports.hpp"
 #include "policies/api/services/rule_limits.hpp"
 #include "policies/api/services/serving_hosts.hpp"
 #include <algorithm>
@@ -224,14 +225,25 @@ void add_routes(service_routes& out, const api::object& service, const ip_addres
   }
 }
 
+/// The load balancer relays the IPv6 address of an IPv4 Service, except for the ports of the node.
+void report_unrelayed_ports(service_routes& out, corev1::service service) {
+  for (const auto& p : ports_of(service))
+    if (const auto use = host_port_use(p.port); p.proto == protocol::tcp && !use.empty())
+      out.problems.try_emplace("AddressReserved",
+                               fmt::format("port {} is not relayed from IPv6, because it {}", p.port, use));
+}
+
 } // namespace
 
 service_routes routes_of(const api::object& service, const std::vector<api::object_ptr>& slices,
                          const routes_view& view) {
   service_routes out;
   if (service.labels().contains("service.kubernetes.io/service-proxy-name")) return out;
-  for (const auto& vip : cluster_ips_of(service))
+  const auto vips = cluster_ips_of(service);
+  for (const auto& vip : vips)
     add_routes(out, service, vip, slices, view);
+  if (vips.size() == 1 && !vips[0].v6 && !balancer_addresses(service, ip_family::ipv6).empty())
+    report_unrelayed_ports(out, service);
   return out;
 }
 

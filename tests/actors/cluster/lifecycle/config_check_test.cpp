@@ -42,7 +42,7 @@ TEST(planned_listeners, include_every_port_that_pods_and_services_must_avoid) {
   config.kubelet_port = 40'000;
   config.link_port = 7443;
   config.api_port = 6443;
-  const std::vector<std::uint16_t> expected{7443, 6443, 40'000, policies::services::cluster_dns_port};
+  const std::vector<std::uint16_t> expected{7443, 6443, 40'000, policies::services::cluster_dns_port, 10256, 10249};
   EXPECT_EQ(protected_ports(planned_listeners(config)), expected);
 }
 

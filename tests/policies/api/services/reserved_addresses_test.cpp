@@ -63,5 +63,26 @@ TEST(reserved_addresses_test, a_low_node_port_is_reserved_only_while_it_is_alloc
   EXPECT_FALSE(index.contains(true, 1010));
 }
 
+TEST(reserved_addresses_test, every_port_of_a_node_is_reserved_in_every_field) {
+  const auto node = parse_address("192.0.2.1").value_or(ip_address());
+  const reserved_addresses reserved{.nodes = {node}, .tcp_ports = {6443, 30'443}, .ingress_ports = {{node, {80}}}};
+  for (const std::uint16_t port : std::vector<std::uint16_t>{22, 80, 6353, 6443, 10249, 10256, 30'443}) {
+    EXPECT_NE(reserved.node_port_conflict(true, port), "") << port;
+    EXPECT_NE(reserved.conflict(node, true, port, false), "") << port;
+  }
+  EXPECT_EQ(reserved.node_port_conflict(true, 30'444), "");
+  EXPECT_EQ(reserved.node_port_conflict(false, 22), "");
+}
+
+TEST(reserved_addresses_test, ssh_is_reserved_on_further_addresses_of_the_host) {
+  const auto address = parse_address("198.51.100.1").value_or(ip_address());
+  const reserved_addresses reserved{.host = {address}};
+  EXPECT_EQ(reserved.conflict(address, true, 22, false), "is reserved for SSH");
+  EXPECT_EQ(reserved.conflict(address, true, 22, true), "");
+  const auto relayed = api::object::parse(R"({"spec":{"type":"LoadBalancer","clusterIP":"10.96.0.9",
+    "ports":[{"port":22}]},"status":{"loadBalancer":{"ingress":[{"ip":"2001:db8::1"}]}}})");
+  EXPECT_TRUE(routes_of(*relayed, {}, {.node = "n1"}).problems.contains("AddressReserved"));
+}
+
 } // namespace
 } // namespace troupe::policies::services

@@ -61,6 +61,8 @@ TEST(admission, host_ports_cannot_take_the_ports_of_the_node) {
   };
   EXPECT_EQ(error(R"({"hostPort":6443})"), "hostPort 6443/TCP is in use by the cluster itself; choose another port");
   EXPECT_NE(error(R"({"hostPort":6443,"hostIP":"127.0.0.1"})", "initContainers"), "");
+  EXPECT_EQ(error(R"({"hostPort":22})"), "hostPort 22/TCP is reserved for SSH; choose another port");
+  EXPECT_NE(error(R"({"hostPort":10256})"), "");
   EXPECT_NE(error(R"({"hostPort":8472,"protocol":"UDP"})"), "");
   EXPECT_EQ(error(R"({"hostPort":6443,"protocol":"UDP"},{"hostPort":8472},{"containerPort":6443})"), "");
   std::string many = R"({"hostPort":1})";

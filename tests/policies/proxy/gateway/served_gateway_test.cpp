@@ -5,16 +5,25 @@ namespace troupe::policies::gateway {
 namespace {
 
 struct gateway_serving : gateway_world {
+  std::vector<std::uint16_t> own_ports;
   http_routes::routing_table table() {
     settle();
     auto resolved = resolve();
     ingress::translation out;
     const api::object_table slices;
-    translate(*api::object::make(served_copy(resolved, resolved.gateways.at({"a", "g"})).value()),
-              {tables[services_type], slices, nullptr, [](std::string_view text) { return std::string(text); }}, out);
+    translate(
+        *api::object::make(served_copy(resolved, resolved.gateways.at({"a", "g"})).value()),
+        {tables[services_type], slices, nullptr, [](std::string_view text) { return std::string(text); }, own_ports},
+        out);
     return out.table;
   }
 };
+
+TEST_F(gateway_serving, a_listener_does_not_take_a_port_of_the_node) {
+  put_gateway(http);
+  own_ports = {30080};
+  EXPECT_TRUE(table().frontends.empty());
+}
 
 TEST_F(gateway_serving, rules_are_in_the_order_of_precedence) {
   put_gateway(http);
