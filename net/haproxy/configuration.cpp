@@ -14,7 +14,8 @@ namespace {
 namespace routes = policies::http_routes;
 
 /// `noreuseport`: else it shares a port that is taken with whoever has it. `idle-close-on-response`: a process that is
-/// replaced closes no connection on which a request may be under way. The HTTP client is unused, and loading the
+/// replaced closes no connection on which a request may be under way. `hard-stop-after`: it exits after that
+/// time, even with open streams. The HTTP client is unused, and loading the
 /// system's CAs for it would take most of the time of each start and each configuration check.
 constexpr std::string_view general_sections = R"(global
   description {digest}
@@ -25,6 +26,7 @@ constexpr std::string_view general_sections = R"(global
   gid 65534
   noreuseport
   fd-hard-limit 65536
+  hard-stop-after 1h
   ssl-load-extra-files none
   httpclient.ssl.verify none
   ssl-default-bind-options ssl-min-ver TLSv1.2

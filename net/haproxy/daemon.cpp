@@ -13,6 +13,7 @@
 #include <fmt/format.h>
 #include <fstream>
 #include <pwd.h>
+#include <spdlog/spdlog.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
@@ -57,6 +58,34 @@ std::vector<int> processes_of(const std::string& directory) {
     const auto found = arguments.find(mark);
     return found != arguments.npos && found == arguments.find('\0');
   });
+}
+
+proxy_process inspect_proxy(int pid) {
+  proxy_process out{.pid = pid};
+  std::string status;
+  std::getline(std::ifstream(fmt::format("/proc/{}/stat", pid)), status);
+  auto fields = std::string_view(status).substr(status.rfind(')') + 1);
+  constexpr int spaces_before_start_time = 20; // See proc_pid_stat(5).
+  for (int i = 0; i < spaces_before_start_time; ++i)
+    text::take_until(fields, ' ');
+  out.start_time = text::leading_number<std::uint64_t>(fields);
+  std::error_code error;
+  for (fs::directory_iterator at(fmt::format("/proc/{}/fd", pid), error), end; !error && at != end; at.increment(error))
+    ++out.open_files;
+  return out;
+}
+
+void kill_surplus_proxies(const std::string& directory) {
+  std::vector<proxy_process> all;
+  for (const int pid : processes_of(directory))
+    all.push_back(inspect_proxy(pid));
+  for (const int pid : surplus_processes(std::move(all))) {
+    const auto old =
+        owned::process::verified(pid, [&] { return std::ranges::count(processes_of(directory), pid) > 0; });
+    if (old && old->signal(SIGKILL))
+      spdlog::warn("ingress: old_proxy_killed pid={} reason=\"more than {} replaced processes have connections\"", pid,
+                   old_processes_max);
+  }
 }
 
 /// The first alert, without the prefix of its line.
@@ -108,6 +137,17 @@ error_or<> write_files(const std::string& directory, const configuration& wanted
 }
 
 } // namespace
+
+std::vector<int> surplus_processes(std::vector<proxy_process> all) {
+  constexpr std::size_t kept = old_processes_max + 1, newest_kept = 4;
+  std::vector<int> out;
+  if (all.size() <= kept) return out;
+  std::ranges::sort(all, std::greater(), &proxy_process::start_time);
+  std::ranges::stable_sort(all.begin() + newest_kept, all.end(), std::greater(), &proxy_process::open_files);
+  for (auto i = kept; i < all.size(); ++i)
+    out.push_back(all[i].pid);
+  return out;
+}
 
 std::optional<server_commands> commands_for_servers(const routing_table& table, std::string_view state) {
   if (text::take_until(state, '\n') != "1") return std::nullopt; // The version of the format.
@@ -200,6 +240,7 @@ error_or<> daemon::bring_to(const routing_table& table) {
   }
   auto ended = process::run({.argv = std::move(argv)});
   if (!ended.ok()) return failure(start_error(first_alert(ended), how_, table));
+  kill_surplus_proxies(how_.directory);
   return {};
 }
 

@@ -17,6 +17,18 @@ struct server_commands {
 /// By the answer to "show servers state"; nothing if that is not understood.
 [[nodiscard]] std::optional<server_commands> commands_for_servers(const routing_table& table, std::string_view state);
 
+/// The number of replaced processes that may keep their connections.
+inline constexpr std::size_t old_processes_max = 10;
+
+struct proxy_process {
+  int pid = 0;
+  std::uint64_t start_time = 0;
+  std::size_t open_files = 0;
+};
+/// Returns the processes to kill so that `old_processes_max` old ones remain. It selects those with the fewest
+/// connections, but never the newest ones, which still have ordinary requests.
+[[nodiscard]] std::vector<int> surplus_processes(std::vector<proxy_process> all);
+
 struct outcome {
   bool running = false;                       ///< with this table or, after a failure, with an earlier one
   std::string reason, error;                  ///< of a failure: one word, and a sentence
