@@ -17,9 +17,14 @@ check_connection::~check_connection() {
 }
 
 bool check_connection::wait(short events) {
-  auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline_ - std::chrono::steady_clock::now()).count();
-  pollfd p{fd_, events, 0};
-  return left > 0 && net::process::poll_for(p, std::chrono::milliseconds(left)) > 0;
+  constexpr std::chrono::milliseconds stop_poll{250};
+  while (!stop_.stop_requested()) {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline_ - std::chrono::steady_clock::now());
+    if (left.count() <= 0) break;
+    pollfd p{fd_, events, 0};
+    if (const int ready = net::process::poll_for(p, std::min(left, stop_poll)); ready != 0) return ready > 0;
+  }
+  return false;
 }
 
 template <class Step> int check_connection::tls(Step step) {

@@ -6,6 +6,7 @@
 #include <netdb.h>
 #include <openssl/ssl.h>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,7 +18,8 @@ class check_connection {
 public:
   using time_point = std::chrono::steady_clock::time_point;
 
-  explicit check_connection(time_point deadline) : deadline_(deadline) {}
+  /// After a stop request, every wait fails.
+  check_connection(time_point deadline, std::stop_token stop) : deadline_(deadline), stop_(std::move(stop)) {}
   ~check_connection();
   check_connection(const check_connection&) = delete;
   check_connection& operator=(const check_connection&) = delete;
@@ -41,6 +43,7 @@ private:
     void operator()(SSL* p) const { SSL_free(p); }
   };
   time_point deadline_;
+  std::stop_token stop_;
   int fd_ = -1;
   std::unique_ptr<SSL_CTX, free_context> context_;
   std::unique_ptr<SSL, free_ssl> ssl_;

@@ -184,13 +184,14 @@ std::optional<check_result> http_result(const network_check& c, const std::strin
   return std::nullopt;
 }
 
-check_result fetch(network_check c, steady::time_point deadline, std::string_view redirect) {
+check_result fetch(network_check c, steady::time_point deadline, std::string_view redirect,
+                   const std::stop_token& stop) {
   bool tls = c.what == network_check::kind::https;
   auto path = first_path(c);
   std::string url, referer;
   const auto get = [&]() -> error_or<answer> {
     if (!redirect.empty()) return parse(std::exchange(redirect, {}));
-    connection wire(deadline);
+    connection wire(deadline, stop);
     if (const int problem = wire.open(c.host, c.port); problem != 0) return failure(dial_error(c, problem));
     if (tls && !wire.start_tls(c.host)) return failure("tls: handshake failure");
     const auto headers = request_headers(c, referer);
@@ -248,10 +249,11 @@ std::string percent_decoded(std::string_view text) {
 }
 
 /// Calls the gRPC health service for the service that `path` names.
-check_result ask_health(const network_check& check, std::chrono::steady_clock::time_point deadline) {
+check_result ask_health(const network_check& check, std::chrono::steady_clock::time_point deadline,
+                        const std::stop_token& stop) {
   auto where = text::join_host_port(check.host, check.port);
   auto limit = text::format_duration(std::chrono::microseconds(check.timeout_us));
-  check_connection wire(deadline);
+  check_connection wire(deadline, stop);
   if (wire.open(check.host, check.port) != 0)
     return {false, fmt::format("timeout: failed to connect service \"{}\" within {}: context deadline exceeded", where,
                                limit)};
@@ -287,12 +289,12 @@ check_result ask_health(const network_check& check, std::chrono::steady_clock::t
 
 } // namespace
 
-check_result carry_out(const network_check& check, std::string_view redirect) {
+check_result carry_out(const network_check& check, std::string_view redirect, const std::stop_token& stop) {
   auto deadline = steady::now() + std::chrono::microseconds(check.timeout_us);
   if (check.what == network_check::kind::grpc || check.what == network_check::kind::grpc_tls)
-    return ask_health(check, deadline);
-  if (check.what != network_check::kind::tcp) return fetch(check, deadline, redirect);
-  connection wire(deadline);
+    return ask_health(check, deadline, stop);
+  if (check.what != network_check::kind::tcp) return fetch(check, deadline, redirect, stop);
+  connection wire(deadline, stop);
   return tcp_result(check, wire.open(check.host, check.port));
 }
 

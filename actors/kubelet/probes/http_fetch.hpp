@@ -5,11 +5,13 @@
 #include <chrono>
 #include <optional>
 #include <poll.h>
+#include <stop_token>
 
 namespace troupe::actors::kubelet {
 
 /// Blocks until the check has finished. `redirect` is the first response, if a `plain_check` has already received it.
-[[nodiscard]] check_result carry_out(const network_check& check, std::string_view redirect = {});
+[[nodiscard]] check_result carry_out(const network_check& check, std::string_view redirect = {},
+                                     const std::stop_token& stop = {});
 
 /// A TCP or HTTP/1 check of an IP address. It never blocks, so one thread can run many.
 class plain_check {

@@ -1,31 +1,50 @@
+#include "actors/kubelet/probes/prober.hpp"
+#include "actors/framework/base/caller.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/base/ticks.hpp"
 #include "actors/framework/base/tracing.hpp"
 #include "actors/kubelet/probes/http_fetch.hpp"
-#include "actors/kubelet/probes/prober.hpp"
 #include <algorithm>
 #include <caf/actor_system.hpp>
+#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_event_based_actor.hpp>
+#include <deque>
 #include <list>
+#include <set>
 #include <vector>
+
+namespace troupe::actors::kubelet {
+
+/// A check that needs a thread.
+struct blocking_check {
+  shared<network_check> check;
+  std::string redirect;
+  std::stop_token stop{};
+};
+
+} // namespace troupe::actors::kubelet
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::kubelet::blocking_check)
 
 namespace troupe::actors::kubelet {
 
 namespace {
 
 /// Runs `carry_out`.
-using prober_worker_actor =
-    caf::typed_actor<caf::replies_to<http_atom, shared<network_check>, std::string>::with<check_result>>;
+using prober_worker_actor = caf::typed_actor<caf::replies_to<http_atom, blocking_check>::with<check_result>>;
 
 struct prober_worker_state {
   static inline const char* name = "prober_worker";
 };
 prober_worker_actor::behavior_type prober_worker(stateful<prober_worker_state, prober_worker_actor::base>* self) {
   tell_state(self, [] { return api::json::object{}; });
-  return {[](http_atom, const shared<network_check>& check, const std::string& redirect) {
+  return {[](http_atom, const blocking_check& job) {
     tracing::set_work(tracing::category::outside);
-    return carry_out(*check, redirect);
+    auto result = carry_out(*job.check, job.redirect, job.stop);
+    if (result.success || !job.stop.stop_requested()) return result;
+    return check_result{.output = "the check was interrupted, because the node has too many slow ones",
+                        .errored = true};
   }};
 }
 
@@ -37,21 +56,33 @@ struct socket_prober_state {
 
   struct worker {
     prober_worker_actor handle;
-    std::size_t pending = 0;
+    bool is_busy = false;
+    caf::actor_id caller = 0;
+    caf::actor_clock::time_point started{};
+    std::stop_source stop{};
+  };
+  struct queued_check {
+    blocking_check job;
+    promise response;
+    caf::actor_id caller = 0;
+    tracing::context cause;
   };
   struct open_check {
     plain_check check;
     promise response;
     tracing::context cause;
+    caf::actor_id caller = 0;
   };
 
   void start(const shared<network_check>& check, const promise& response) {
     constexpr std::size_t open_max = 1'024;
+    const auto caller = caller_id(*self);
+    if (caller != 0 && callers.insert(caller).second) self->monitor(self->current_sender());
     auto plain = open.size() < open_max ? plain_check::start(check) : std::nullopt;
-    if (!plain) return run_on_worker(check, "", response);
-    open_check started{std::move(*plain), response, tracing::current()};
+    if (!plain) return enqueue({check, ""}, response, caller);
+    open_check started{std::move(*plain), response, tracing::current(), caller};
     if (started.check.is_done()) return finish(started);
-    if (open.empty()) poll_later();
+    if (!std::exchange(is_polling, true)) poll_later();
     open.push_back(std::move(started));
   }
 
@@ -66,7 +97,8 @@ struct socket_prober_state {
     poll_once();
     for (int i = 1; i < rounds_max && !open.empty() && self->mailbox().empty(); ++i)
       poll_once();
-    if (!open.empty()) poll_later();
+    is_polling = !open.empty();
+    if (is_polling) poll_later();
   }
 
   /// A message cannot interrupt the wait, so it is short. The timeout of a new check starts only after it.
@@ -91,35 +123,73 @@ struct socket_prober_state {
     if (const auto result = done.check.result())
       done.response.deliver(*result);
     else
-      run_on_worker(share(done.check.remainder()), done.check.received(), done.response);
+      enqueue({share(done.check.remainder()), done.check.received()}, done.response, done.caller);
   }
 
-  /// Returns an idle worker, which may be new. At the limit, returns the least busy one.
-  worker& choose_worker() {
-    const auto best = std::ranges::min_element(workers, {}, &worker::pending);
-    if (best != workers.end() && (best->pending == 0 || workers.size() >= workers_max)) return *best;
+  void enqueue(blocking_check job, const promise& response, caf::actor_id caller) {
+    queue.push_back({std::move(job), response, caller, tracing::current()});
+    dispatch();
+  }
+
+  /// Returns null at the limit.
+  worker* idle_worker() {
+    if (const auto idle = std::ranges::find(workers, false, &worker::is_busy); idle != workers.end()) return &*idle;
+    if (workers.size() >= workers_max) return nullptr;
     workers.push_back({spawn_blocking(*self, *env, prober_worker)});
     self->link_to(workers.back().handle); // Without the link, the worker would never exit.
-    return workers.back();
+    return &workers.back();
   }
 
-  void run_on_worker(const shared<network_check>& check, const std::string& redirect, const promise& response) {
-    auto* chosen = &choose_worker();
-    const auto deliver = [this, chosen, response](const auto& outcome) {
-      --chosen->pending;
+  void dispatch() {
+    while (!queue.empty()) {
+      auto* idle = idle_worker();
+      if (!idle) return interrupt_slow_checks();
+      run_on(*idle, std::move(queue.front()));
+      queue.pop_front();
+    }
+  }
+
+  /// A pod chooses its own timeouts, so a few pods could otherwise keep all workers.
+  void interrupt_slow_checks() {
+    constexpr std::chrono::seconds guaranteed_time{2};
+    const auto now = self->clock().now();
+    auto needed = queue.size();
+    for (auto& each : workers) {
+      if (needed == 0 || now - each.started < guaranteed_time) continue;
+      each.stop.request_stop();
+      --needed;
+    }
+    queue_timer.start(std::chrono::milliseconds(500));
+  }
+
+  void run_on(worker& chosen, queued_check next) {
+    const tracing::scope traced(tracing::rejoin, next.cause, "check");
+    chosen = {chosen.handle, true, next.caller, self->clock().now()};
+    next.job.stop = chosen.stop.get_token();
+    const auto deliver = [this, &chosen, response = next.response](const auto& outcome) {
+      chosen.is_busy = false;
       response.deliver(outcome);
       retire_timer.start(std::chrono::minutes(1));
+      dispatch();
     };
-    ++chosen->pending;
-    const auto timeout = std::chrono::microseconds(check->timeout_us) + std::chrono::minutes(1);
-    self->request(chosen->handle, timeout, http_atom::value, check, redirect)
+    const auto timeout = std::chrono::microseconds(next.job.check->timeout_us) + std::chrono::minutes(1);
+    self->request(chosen.handle, timeout, http_atom::value, std::move(next.job))
         .then([deliver](const check_result& result) { deliver(result); },
               [deliver](caf::error& error) { deliver(error); });
   }
 
+  /// The caller has exited, so its checks get no response.
+  void cancel_checks_of(caf::actor_id caller) {
+    callers.erase(caller);
+    open.remove_if([&](const open_check& each) { return each.caller == caller; });
+    std::erase_if(queue, [&](const queued_check& each) { return each.caller == caller; });
+    for (auto& each : workers)
+      if (each.is_busy && each.caller == caller) each.stop.request_stop();
+  }
+
   void retire_idle_workers() {
     workers.remove_if([this](const worker& each) {
-      if (each.pending != 0) return false;
+      if (each.is_busy) return false;
       self->unlink_from(each.handle);
       self->send_exit(each.handle, caf::exit_reason::user_shutdown);
       return true;
@@ -130,7 +200,11 @@ struct socket_prober_state {
   environment_ptr env;
   std::size_t workers_max = 0;
   std::list<worker> workers;
-  std::list<open_check> open; ///< One call of `poll_checks` is pending unless this is empty.
+  std::list<open_check> open;
+  bool is_polling = false;         ///< A call of `poll_checks` is pending.
+  std::deque<queued_check> queue;  ///< Each probe or hook has at most one check here.
+  std::set<caf::actor_id> callers; ///< They are monitored.
+  actor_timer queue_timer{self->core(), "dispatch_checks", [this] { dispatch(); }};
   actor_timer retire_timer{self->core(), "retire_workers", [this] { retire_idle_workers(); }};
 };
 
@@ -141,8 +215,10 @@ prober_actor::behavior_type socket_prober(socket_prober_state::self_pointer self
   s.workers_max = workers_max;
   tell_state(self, [&s] {
     return api::json::object{{"workers", listed(s.workers, [](auto& w) { return w.handle.id(); })},
-                             {"openChecks", s.open.size()}};
+                             {"openChecks", s.open.size()},
+                             {"queuedChecks", s.queue.size()}};
   });
+  self->set_down_handler([&s](caf::down_msg& down) { s.cancel_checks_of(down.source.id()); });
   return {[self](http_atom, const shared<network_check>& check) -> caf::result<check_result> {
     const auto response = self->make_promise<check_result>();
     self->state.start(check, response);

@@ -261,5 +261,34 @@ TEST(http_fetch, hanging_checks_do_not_delay_others) {
   self->send_exit(prober, caf::exit_reason::user_shutdown);
 }
 
+TEST(socket_prober, a_hanging_check_yields_its_thread_and_ends_with_its_caller) {
+  caf::actor_system_config config;
+  caf::actor_system system(config);
+  const auto prober = spawn_socket_prober(system, environment::production(), 1);
+  // The kernel completes the connections to this port, and no handshake follows.
+  const listener silent("", 0);
+  auto hanging = get(silent.port);
+  hanging.what = network_check::kind::https;
+  hanging.timeout_us = 3'600'000'000;
+  caf::scoped_actor first(system);
+  auto interrupted = first->request(prober, std::chrono::seconds(30), http_atom::value, share(network_check(hanging)));
+  std::optional<caf::scoped_actor> second(std::in_place, system);
+  (*second)->send(prober, http_atom::value, share(network_check(hanging)));
+  interrupted.receive([](const check_result& result) { EXPECT_TRUE(result.errored) << result.output; },
+                      [](const caf::error&) { ADD_FAILURE(); });
+  for (int i = 0; i < 2; ++i) {
+    const net::process::fd client(::accept(silent.fd, nullptr, nullptr));
+    if (i == 1) second.reset();
+    const timeval timeout{30, 0};
+    ::setsockopt(client.number(), SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+    std::array<char, 4096> block{};
+    ssize_t size = 1;
+    while (size > 0)
+      size = ::recv(client.number(), block.data(), block.size(), 0);
+    EXPECT_EQ(size, 0) << i;
+  }
+  first->send_exit(prober, caf::exit_reason::user_shutdown);
+}
+
 } // namespace
 } // namespace troupe::actors::kubelet
