@@ -4,6 +4,7 @@
 #include "actors/kubelet/csi/drivers.hpp"
 #include "actors/kubelet/devices/claims.hpp"
 #include "actors/kubelet/devices/pod_resources.hpp"
+#include "actors/kubelet/images/eviction_reserve.hpp"
 #include "actors/kubelet/images/imported_images.hpp"
 #include "actors/kubelet/kubelet.hpp"
 #include "actors/kubelet/machine.hpp"
@@ -163,6 +164,7 @@ void protect_node(kubelet_config& node, const process_config& host) {
   auto& facts = node.facts;
   eviction.thresholds =
       policies::node::parse_thresholds(host.options.get<kubelet_options>().eviction_hard).value_or(eviction.thresholds);
+  save_image_reserve(host.data_dir, host.options.get<kubelet_options>().eviction_hard);
   eviction.pinned_images = [data_dir = host.data_dir] { return imported_images(data_dir); };
   eviction.images_low = std::min(eviction.images_low, eviction.images_high);
   for (const auto& threshold : eviction.thresholds) {

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -103,9 +104,9 @@ public:
   virtual std::vector<container_usage> stats(const std::vector<sandbox_record>& sandboxes,
                                              const std::vector<container_record>& containers, detail wanted) = 0;
 
-  /// Runs a command in a running container; `done` is called once, on any thread.
+  /// Runs a command in a running container; `done` is called once, on any thread. A stop request kills the command.
   virtual void exec(const container_record& c, const std::vector<std::string>& command, std::uint32_t limit_ms,
-                    std::function<void(exec_result)> done) = 0;
+                    std::stop_token stop, std::function<void(exec_result)> done) = 0;
   /// From now on calls `ended` with the id of each container that ends and of each sandbox that breaks, on any thread;
   /// perhaps twice, perhaps too early.
   virtual void watch(std::function<void(std::string)> ended) = 0;

@@ -55,6 +55,7 @@ struct pods_state {
 
   void ended(const std::string& id);
   void sandbox_broke(const std::string& id);
+  void cancel_commands(const std::string& container);
   void exec_done(std::uint64_t ticket, const exec_result& result);
 
   using promise = response_promise<void>;
@@ -110,7 +111,13 @@ struct pods_state {
   std::map<std::string, sandbox_entry> sandboxes;
   std::map<std::string, container_entry> containers;
   std::set<caf::actor> subscribers;
-  std::map<std::uint64_t, response_promise<exec_result>> execs; ///< by ticket, under way
+  struct running_command {
+    response_promise<exec_result> response;
+    std::string container;
+    caf::actor_id caller = 0;
+    std::stop_source stop{};
+  };
+  std::map<std::uint64_t, running_command> execs; ///< by ticket
   std::uint64_t tickets = 0;
   bool is_recovered = false;
   std::vector<response_promise<shared<inventory>>> pending_lists; ///< They wait for the recovery.

@@ -151,35 +151,36 @@ pods_actor::behavior_type pods(pods_state::self_pointer self, std::shared_ptr<ba
   });
   tell_state(self, [self] { return describe(self->state); });
   return {
-    [=](run_atom, const shared<sandbox_config>& config) { return self->state.run_sandbox(config); },
-    [=](stop_atom, const sandbox_id& id) { return self->state.stop_sandbox(id.value); },
-    [=](remove_atom, const sandbox_id& id) { return self->state.remove_sandbox(id.value); },
-    [=](resize_atom, const shared<pod_limits>& wanted) { return self->state.resize(wanted); },
-    [=](list_atom) { return self->state.list(); },
-    [=](watch_atom, const caf::actor& subscriber) {
-      if (self->state.subscribers.insert(subscriber).second) self->monitor(subscriber);
-    },
-    [=](version_atom) -> shared<version> {
-      return share(version{"troupe-embedded", "1", self->state.machine->conditions()});
-    },
-    [=](write_atom, const std::string& cidr) { return self->state.set_pod_cidr(cidr); },
-    [=](create_atom, const sandbox_id& sandbox, const shared<container_config>& config) {
-      return self->state.create(sandbox.value, config);
-    },
-    [=](start_atom, const container_id& id) { return self->state.start(id.value); },
-    [=](stop_atom, const container_id& id, std::uint32_t grace) { return self->state.stop(id.value, grace); },
-    [=](remove_atom, const container_id& id) { return self->state.remove(id.value); },
-    [=](status_atom, const container_id& id) { return self->state.status(id.value); },
-    [=](exec_atom, const container_id& id, const std::vector<std::string>& command, std::uint32_t limit_ms) {
-      return self->state.exec(id.value, command, limit_ms);
-    },
-    [=](rotate_atom, const container_id& id, std::uint32_t keep) { return self->state.rotate(id.value, keep); },
-    [=](stats_atom, detail wanted) { return self->state.stats(wanted); },
-    [=](done_atom, std::uint32_t worker, const std::string& lane, const continuation& then) {
-      self->state.pool->done(worker, lane, then);
-    },
-    [=](exited_atom, const container_id& id) { self->state.ended(id.value); },
-    [=](exec_done_atom, std::uint64_t ticket, const exec_result& result) { self->state.exec_done(ticket, result); },
+      [=](run_atom, const shared<sandbox_config>& config) { return self->state.run_sandbox(config); },
+      [=](stop_atom, const sandbox_id& id) { return self->state.stop_sandbox(id.value); },
+      [=](remove_atom, const sandbox_id& id) { return self->state.remove_sandbox(id.value); },
+      [=](resize_atom, const shared<pod_limits>& wanted) { return self->state.resize(wanted); },
+      [=](list_atom) { return self->state.list(); },
+      [=](watch_atom, const caf::actor& subscriber) {
+        if (self->state.subscribers.insert(subscriber).second) self->monitor(subscriber);
+      },
+      [=](version_atom) -> shared<version> {
+        return share(version{"troupe-embedded", "1", self->state.machine->conditions()});
+      },
+      [=](write_atom, const std::string& cidr) { return self->state.set_pod_cidr(cidr); },
+      [=](create_atom, const sandbox_id& sandbox, const shared<container_config>& config) {
+        return self->state.create(sandbox.value, config);
+      },
+      [=](start_atom, const container_id& id) { return self->state.start(id.value); },
+      [=](stop_atom, const container_id& id, std::uint32_t grace) { return self->state.stop(id.value, grace); },
+      [=](remove_atom, const container_id& id) { return self->state.remove(id.value); },
+      [=](status_atom, const container_id& id) { return self->state.status(id.value); },
+      [=](exec_atom, const container_id& id, const std::vector<std::string>& command, std::uint32_t limit_ms) {
+        return self->state.exec(id.value, command, limit_ms);
+      },
+      [=](cancel_atom, const container_id& id) { self->state.cancel_commands(id.value); },
+      [=](rotate_atom, const container_id& id, std::uint32_t keep) { return self->state.rotate(id.value, keep); },
+      [=](stats_atom, detail wanted) { return self->state.stats(wanted); },
+      [=](done_atom, std::uint32_t worker, const std::string& lane, const continuation& then) {
+        self->state.pool->done(worker, lane, then);
+      },
+      [=](exited_atom, const container_id& id) { self->state.ended(id.value); },
+      [=](exec_done_atom, std::uint64_t ticket, const exec_result& result) { self->state.exec_done(ticket, result); },
   };
 }
 

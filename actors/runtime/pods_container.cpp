@@ -1,3 +1,4 @@
+#include "actors/framework/base/caller.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/blocking/answer.hpp"
@@ -210,18 +211,23 @@ caf::result<exec_result> pods_state::exec(const std::string& id, const std::vect
   if (command.empty()) return make_error(errc::invalid_argument, "no command specified");
   auto answer = self->make_promise<exec_result>();
   auto ticket = ++tickets;
-  execs.emplace(ticket, answer);
-  machine->exec(found->second.record, command, limit_ms,
+  const auto& started = execs.emplace(ticket, running_command{answer, id, caller_id(*self)}).first->second;
+  machine->exec(found->second.record, command, limit_ms, started.stop.get_token(),
                 [ticket, owner = weak_handle<pods_actor>(self)](exec_result result) {
                   owner.notify(exec_done_atom::value, ticket, std::move(result));
                 });
   return answer;
 }
 
+void pods_state::cancel_commands(const std::string& container) {
+  for (auto& [ticket, command] : execs)
+    if (command.container == container && command.caller == caller_id(*self)) command.stop.request_stop();
+}
+
 void pods_state::exec_done(std::uint64_t ticket, const exec_result& result) {
   auto found = execs.find(ticket);
   if (found == execs.end()) return;
-  found->second.deliver(result);
+  found->second.response.deliver(result);
   execs.erase(found);
 }
 

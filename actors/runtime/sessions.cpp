@@ -3,8 +3,8 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/runtime/backend.hpp"
+#include "actors/runtime/embedded/connecting_pump.hpp"
 #include "actors/runtime/embedded/log_pump.hpp"
-#include "actors/runtime/embedded/stream_pump.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/netlink/namespace.hpp"
 #include "net/netlink/socket_address.hpp"
@@ -16,7 +16,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -116,8 +115,6 @@ pump_session_actor::behavior_type session(session_state::self_pointer self, std:
   };
 }
 
-using net::process::fd;
-
 namespace {
 
 /// Ends at once with a text on `status`.
@@ -148,53 +145,42 @@ std::shared_ptr<pump> open_forward(const session_context& c, const session_reque
   const auto there = text::parse_strict_ip(address);
   if (!address.empty() && !there)
     return std::make_shared<failed_pump>(s, "address " + address + ": missing port in address");
-  auto failure = [&](std::string_view why) {
-    if (!address.empty())
-      return std::make_shared<failed_pump>(
-          s, fmt::format("dial tcp {}: connect: {}", text::join_host_port(address, port), why));
-    return std::make_shared<failed_pump>(
-        s,
-        fmt::format(
-            "error forwarding port {0} to pod {1}, uid : failed to execute portforward in network namespace \"{2}\": "
-            "failed to connect to localhost:{0} inside namespace \"{1}\", IPv4: dial tcp4 127.0.0.1:{0}: connect: {3}",
-            port, r.sandbox, c.network(r.sandbox), why));
-  };
-  fd socket;
+  const auto context =
+      address.empty()
+          ? fmt::format("error forwarding port {0} to pod {1}, uid : failed to execute portforward in network "
+                        "namespace \"{2}\": failed to connect to localhost:{0} inside namespace \"{1}\", IPv4: dial "
+                        "tcp4 127.0.0.1:{0}: connect: ",
+                        port, r.sandbox, c.network(r.sandbox))
+          : fmt::format("dial tcp {}: connect: ", text::join_host_port(address, port));
+  const auto failure = [&](const std::string& reason) { return failed_session(s, context + reason); };
+  std::deque<connect_target> targets;
   int error = 0;
-  auto connect = [&] {
+  const auto open_sockets = [&] {
     const std::vector<text::ip_address> loopbacks{INADDR_LOOPBACK,
                                                   text::ip_address::any(text::ip_family::ipv6).plus(1)};
     for (const auto& ip : there ? std::vector{*there} : loopbacks) {
       const net::netlink::socket_address target(ip, port);
-      socket.reset(::socket(target.family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
-      // To one's own loopback the answer is immediate, unless the listener is overrun.
-      timeval limit{.tv_sec = 2, .tv_usec = 0};
-      ::setsockopt(socket.number(), SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
-      if (::connect(socket.number(), target.get(), target.size()) == 0) return;
-      if (error == 0) error = errno;
-      socket.reset();
+      if (net::process::fd socket{::socket(target.family(), SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)})
+        targets.push_back({std::move(socket), target});
+      else
+        error = errno;
     }
   };
   auto pinned = c.network(r.sandbox);
   if (!r.sandbox.empty() && files::exists(pinned)) {
-    if (auto entered = net::netlink::in_network(pinned, connect); !entered) return failure(entered.error().message());
+    if (auto entered = net::netlink::in_network(pinned, open_sockets); !entered)
+      return failure(entered.error().message());
   } else {
     // A missing namespace must not lead the client to the host's ports.
     sandbox_record pod;
     if (!r.sandbox.empty() && !(read_state(c.where.sandbox(r.sandbox), pod) && pod.status.config.host_network))
       return failure("the pod's network namespace was not found");
-    connect(); // Host network.
+    open_sockets(); // Host network.
   }
-  if (!socket) return failure(error == ECONNREFUSED ? "connection refused" : std::strerror(error));
-  timeval none{};
-  ::setsockopt(socket.number(), SOL_SOCKET, SO_SNDTIMEO, &none, sizeof none);
-  int on = 1;
-  ::setsockopt(socket.number(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  stream_ends ends;
-  ends.in = copy_of(socket);
-  ends.out = std::move(socket);
-  ends.socket = true;
-  return std::make_shared<stream_pump>(c.io->context(), s, std::move(ends));
+  if (targets.empty()) return failure(std::strerror(error));
+  return std::make_shared<connecting_pump>(c.io->context(), s, std::move(targets), [context](int cause) {
+    return context + (cause == ECONNREFUSED ? "connection refused" : std::strerror(cause));
+  });
 }
 
 std::shared_ptr<pump> open_logs(const session_context& c, const session_request& r, weak_handle<> s) {
@@ -212,7 +198,13 @@ std::shared_ptr<pump> open_logs(const session_context& c, const session_request&
 }
 
 session_actor::behavior_type sessions(sessions_state::self_pointer self, std::shared_ptr<session_context> context) {
-  tell_state(self, [where = context->where.containers()] { return api::json::object{{"containersIn", where}}; });
+  tell_state(self, [self, where = context->where.containers()] {
+    return api::json::object{{"containersIn", where}, {"open", self->state.open.size()}};
+  });
+  self->set_down_handler([self](caf::down_msg& down) {
+    if (const auto ended = self->state.open.extract(down.source.id()))
+      self->state.limits.release(ended.mapped().first, ended.mapped().second);
+  });
   return {[=](open_atom, const shared<session_request>& r, const caf::actor& client) -> caf::result<caf::actor> {
     auto kind = r->what.what;
     // Checked by the maker once more: it may end in between.
@@ -221,6 +213,12 @@ session_actor::behavior_type sessions(sessions_state::self_pointer self, std::sh
       return make_error(errc::invalid_argument, "you must specify at least 1 command for the container");
     if (needs_container && status_of(context->where, r->container).state != container_state::running)
       return make_error(errc::not_found, fmt::format("container \"{}\" is not running", r->what.container));
+    using policies::oci::session_class;
+    const auto counted_as = kind == streams::kind::exec ? session_class::exec : session_class::stream;
+    // A proxy session has no sandbox, and `what.container` is its address.
+    const auto pod = r->sandbox.empty() ? r->what.container : r->sandbox;
+    if (const auto admitted = self->state.limits.acquire(counted_as, pod); !admitted)
+      return make_error(errc::overloaded, admitted.error().message());
     auto make = [=](weak_handle<> s) -> std::shared_ptr<pump> {
       switch (kind) {
         case streams::kind::exec:
@@ -230,7 +228,10 @@ session_actor::behavior_type sessions(sessions_state::self_pointer self, std::sh
       }
       return open_logs(*context, *r, s);
     };
-    return any_actor(self->spawn(session, context->io, make_pump(make), client)).handle();
+    const auto opened = self->spawn(session, context->io, make_pump(make), client);
+    self->state.open[opened.id()] = {counted_as, pod};
+    self->monitor(opened);
+    return any_actor(opened).handle();
   }};
 }
 

@@ -6,6 +6,7 @@
 #include "actors/runtime/embedded/pump.hpp"
 #include "actors/runtime/interface/interface.hpp"
 #include "actors/runtime/interface/layout.hpp"
+#include "policies/runtime/session_limits.hpp"
 #include <caf/actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <functional>
@@ -38,6 +39,10 @@ pump_session_actor::behavior_type session(session_state::self_pointer self, std:
 struct sessions_state {
   static inline const char* name = "sessions";
   using self_pointer = stateful<sessions_state, session_actor::base>*;
+
+  policies::oci::session_limits limits;
+  /// The class and the pod of each session, by its actor
+  std::map<caf::actor_id, std::pair<policies::oci::session_class, std::string>> open;
 };
 
 /// What the makers of pumps need. Shared by all sessions of a runtime.

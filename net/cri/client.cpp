@@ -6,6 +6,7 @@
 #include <grpcpp/create_channel.h>
 #include <grpcpp/security/credentials.h>
 #include <grpcpp/support/channel_arguments.h>
+#include <optional>
 
 namespace troupe::net::cri {
 
@@ -33,8 +34,9 @@ failure of(const grpc::Status& s) { return {static_cast<int>(s.error_code()), s.
 
 template <class Stub, class Request, class Response>
 answer<Response> ask(Stub& stub, grpc::Status (Stub::*verb)(grpc::ClientContext*, const Request&, Response*),
-                     const Request& request, milliseconds limit = usual_limit) {
+                     const Request& request, milliseconds limit = usual_limit, const std::stop_token& stop = {}) {
   grpc::ClientContext context;
+  const std::stop_callback on_stop(stop, [&context] { context.TryCancel(); });
   if (limit > milliseconds::zero()) context.set_deadline(std::chrono::system_clock::now() + limit);
   Response out;
   if (auto done = (stub.*verb)(&context, request, &out); !done.ok()) return tl::unexpected(of(done));
@@ -154,8 +156,8 @@ answer<v1::ListImagesResponse> client::call(const v1::ListImagesRequest& r) {
 answer<v1::ImageStatusResponse> client::call(const v1::ImageStatusRequest& r) {
   return ask(stubs_->images, &image_stub::ImageStatus, r);
 }
-answer<v1::PullImageResponse> client::call(const v1::PullImageRequest& r) {
-  return ask(stubs_->images, &image_stub::PullImage, r, milliseconds::zero());
+answer<v1::PullImageResponse> client::call(const v1::PullImageRequest& r, const std::stop_token& stop) {
+  return ask(stubs_->images, &image_stub::PullImage, r, milliseconds::zero(), stop);
 }
 answer<v1::RemoveImageResponse> client::call(const v1::RemoveImageRequest& r) {
   return ask(stubs_->images, &image_stub::RemoveImage, r);
@@ -171,6 +173,7 @@ template <class Request, class Response> struct under_way {
   grpc::ClientContext context;
   Request request;
   Response response;
+  std::optional<std::stop_callback<std::function<void()>>> on_stop;
 };
 
 /// gRPC destroys its callback threads and their queue together with the last channel that used them. A call can hold
@@ -202,8 +205,9 @@ void client::begin(const v1::StopContainerRequest& r, std::function<void(answer<
 }
 
 void client::begin(const v1::ExecSyncRequest& r, milliseconds limit,
-                   std::function<void(answer<v1::ExecSyncResponse>)> done) {
-  start<v1::ExecSyncResponse>(stubs_->channel, r, limit, std::move(done), [this](auto& one, auto told) {
+                   std::function<void(answer<v1::ExecSyncResponse>)> done, const std::stop_token& stop) {
+  start<v1::ExecSyncResponse>(stubs_->channel, r, limit, std::move(done), [&](auto& one, auto told) {
+    one.on_stop.emplace(stop, [context = &one.context] { context->TryCancel(); });
     stubs_->runtime.async()->ExecSync(&one.context, &one.request, &one.response, std::move(told));
   });
 }

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <tl/expected.hpp>
 
@@ -55,15 +56,16 @@ public:
   answer<v1::AttachResponse> call(const v1::AttachRequest& r);
   answer<v1::ListImagesResponse> call(const v1::ListImagesRequest& r);
   answer<v1::ImageStatusResponse> call(const v1::ImageStatusRequest& r);
-  /// As long as it takes.
-  answer<v1::PullImageResponse> call(const v1::PullImageRequest& r);
+  /// Has no timeout. A stop request cancels the call.
+  answer<v1::PullImageResponse> call(const v1::PullImageRequest& r, const std::stop_token& stop = {});
   answer<v1::RemoveImageResponse> call(const v1::RemoveImageRequest& r);
   answer<v1::ImageFsInfoResponse> call(const v1::ImageFsInfoRequest& r);
 
   /// The same without waiting: `done` is called on another thread.
   void begin(const v1::StopContainerRequest& r, std::function<void(answer<v1::StopContainerResponse>)> done);
-  /// `limit`: zero for none.
-  void begin(const v1::ExecSyncRequest& r, milliseconds limit, std::function<void(answer<v1::ExecSyncResponse>)> done);
+  /// `limit`: zero for none. A stop request cancels the call.
+  void begin(const v1::ExecSyncRequest& r, milliseconds limit, std::function<void(answer<v1::ExecSyncResponse>)> done,
+             const std::stop_token& stop = {});
 
 private:
   struct stubs;

@@ -3,14 +3,16 @@
 #include "net/tls/context.hpp"
 #include <atomic>
 #include <span>
+#include <stop_token>
 
 namespace troupe::net::curl {
 
 struct session_limits {
   std::chrono::milliseconds silence{60'000};           ///< the longest wait for a response head or for more of a body
   std::shared_ptr<const std::atomic<bool>> given_up{}; ///< When it becomes true, every wait fails. May be null.
+  std::stop_token stop{};                              ///< A stop request has the same effect.
 
-  [[nodiscard]] bool canceled() const { return given_up && *given_up; }
+  [[nodiscard]] bool canceled() const { return (given_up && *given_up) || stop.stop_requested(); }
   /// Returns false, early, on cancellation.
   [[nodiscard]] bool sleep(std::chrono::milliseconds duration) const;
 };

@@ -19,4 +19,15 @@ limits_by_cgroup qos_limits(const limits_by_cgroup& pods, const resources& all_p
   return out;
 }
 
+std::int64_t all_pods_pids_limit(std::int64_t pid_max, std::int64_t threads_max) {
+  constexpr std::int64_t reserve_min = 1000;
+  const auto capacity = std::min(pid_max, threads_max);
+  return std::max(capacity - std::max(capacity / 10, reserve_min), capacity / 2);
+}
+
+resources with_pids_limit(resources pod, const resources& all_pods) {
+  if (pod.pids_limit <= 0) pod.pids_limit = all_pods.pids_limit / 2;
+  return pod;
+}
+
 } // namespace troupe::policies::oci

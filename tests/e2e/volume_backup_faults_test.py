@@ -92,8 +92,7 @@ def test_waiting_backups_can_be_canceled_and_notice_a_move(c):
         first, second = two_backups()
         expect_equal(len(lab.volume("cancel")), 2)
         expect_equal((first.wait(), second.wait(), lab.volume("cancel")), (1, 1, []))
-        lab.volume("backup", "copy")  # The canceled hook still runs, but no longer blocks the node.
-        (lab.path("a") / "go").touch()
+        lab.volume("backup", "copy")
 
         first, second = two_backups()
         lab.volume("move", "copy", "--to", hosts[0].name)

@@ -97,18 +97,17 @@ def test_a_hanging_backup_holds_up_no_other_job(c):
         shop.succeeds("restore", "--to", "copy")
         expect_equal([row["id"] for row in lab.volume("cancel")], ["scheduled/slow/data"])
 
-        # The next attempt must not run its hook while the canceled one still runs.
+        # The canceled hook is killed, so the next attempt does not wait for its timeout.
         manual = slow.begin("backup")
         manual.says("running the pre hook", 120)
         (first,) = shop.backups()
         shop.select()
         wait_for("a scheduled backup", lambda: shop.backups()[-1]["id"] != first["id"])
-        expect_equal(slow.hooks(), ["pre"])
+        wait_for("the second hook", lambda: slow.hooks() == ["pre", "pre"])
 
         slow.k.run("delete", "pvc", "data", "--wait=false")
         expect_equal(manual.wait(30), 1)
         expect_in("the PVC data was deleted", manual.text())
-        (slow.path / "go").touch()
         wait_for("the hooks to end", lambda: "volume_backup_hook" not in actors(lab))
 
 

@@ -32,6 +32,7 @@ namespace {
 namespace cri = actors::cri;
 using actors::runtime::image_info;
 using actors::runtime::pull_request;
+using actors::runtime::unpack_guard;
 
 /// Where a node has its images.
 class place {
@@ -120,7 +121,7 @@ std::string human_size(std::uint64_t bytes) {
 }
 
 /// Copies standard input ("-") or a pipe to a file, which can be read several times and by containerd's `ctr`.
-error_or<std::string> save_stream(const std::string& path, const std::string& file) {
+error_or<std::string> save_stream(const std::string& path, const std::string& file, unpack_guard& guard) {
   namespace files = actors::runtime::files;
   const net::process::fd from(path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!from) return files::errno_failure("open");
@@ -129,7 +130,11 @@ error_or<std::string> save_stream(const std::string& path, const std::string& fi
   std::ofstream copy(file, std::ios::binary);
   std::vector<char> buffer(256 * 1024);
   ssize_t size = 0;
-  while (copy && (size = ::read(from.number(), buffer.data(), buffer.size())) > 0) copy.write(buffer.data(), size);
+  unpack_guard::meter meter(guard);
+  while (copy && (size = ::read(from.number(), buffer.data(), buffer.size())) > 0) {
+    if (const auto counted = meter.add(static_cast<std::uint64_t>(size)); !counted) return failure(counted.error());
+    copy.write(buffer.data(), size);
+  }
   if (size < 0) return files::errno_failure("read");
   if (!copy.flush()) return files::errno_failure("write " + file);
   if (copy.tellp() == 0) return failure("the input is empty");
@@ -151,10 +156,10 @@ error_or<std::string> save_from_engine(const std::string& name, const std::strin
 }
 
 /// Returns the path of an archive or layout for the source. It creates `scratch_file` if the source has none.
-error_or<std::string> file_for(const std::string& source, const std::string& scratch_file) {
+error_or<std::string> file_for(const std::string& source, const std::string& scratch_file, unpack_guard& guard) {
   std::error_code ignored;
-  if (source == "-" || source == "/dev/stdin") return save_stream("-", scratch_file);
-  if (std::filesystem::is_other(source, ignored)) return save_stream(source, scratch_file);
+  if (source == "-" || source == "/dev/stdin") return save_stream("-", scratch_file, guard);
+  if (std::filesystem::is_other(source, ignored)) return save_stream(source, scratch_file, guard);
   const bool is_path = source.starts_with('/') || source.starts_with('.') || std::filesystem::exists(source, ignored);
   return is_path ? source : save_from_engine(source, scratch_file);
 }
@@ -264,7 +269,8 @@ int load(const std::vector<std::string>& data_dirs, bool is_local_cluster, const
   int code = 0;
   for (const auto& source : sources) {
     const actors::runtime::work_directory work(data_dirs.at(0) + "/images");
-    const auto file = file_for(source, work.path() + "/input");
+    unpack_guard guard(data_dirs.at(0) + "/images");
+    const auto file = file_for(source, work.path() + "/input", guard);
     error_or<std::vector<std::string>> names;
     for (const auto& data_dir : data_dirs)
       if (names)

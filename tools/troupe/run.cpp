@@ -19,6 +19,7 @@
 #include "actors/diagnostics/inspector/node_logs.hpp"
 #include "actors/framework/base/atoms.hpp"
 #include "actors/kubelet/context.hpp"
+#include "actors/kubelet/images/eviction_reserve.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/settings.hpp"
 #include "actors/kubelet/standard_directory.hpp"
@@ -411,6 +412,9 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   const auto secret = serves_api(config) ? discovery_secret(config) : error_or<std::string>();
   if (!secret) return fail(s, secret.error().message());
   forget_discovery_secret();
+  if (actors::runtime::runs_containers(config))
+    actors::kubelet::save_image_reserve(config.data_dir,
+                                        config.options.get<actors::kubelet::kubelet_options>().eviction_hard);
   const auto import_errors =
       actors::runtime::runs_containers(config) ? image::import_archives(config.data_dir) : std::vector<std::string>{};
   auto signals = block_signals({SIGINT, SIGTERM, SIGHUP, SIGUSR1, actors::cluster::restart_signal});

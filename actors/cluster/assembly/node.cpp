@@ -14,7 +14,9 @@
 #include "actors/runtime/embedded/cgroups.hpp"
 #include "policies/framework/health/problems/memory_cgroup_missing.hpp"
 #include "policies/kubelet/pod/resources.hpp"
+#include "policies/runtime/qos.hpp"
 #include "policies/runtime/slice.hpp"
+#include "policies/text/strings.hpp"
 #include <caf/send.hpp>
 
 namespace troupe::actors::cluster {
@@ -29,6 +31,11 @@ policies::oci::resources limits_of_all_pods(const cluster_config& config) {
   policies::oci::resources out;
   if (groups.has_controller("cpu")) out.cpu_shares = policies::node::cpu_shares(machine.milli_cpu - reserved.milli_cpu);
   if (groups.has_controller("memory")) out.memory_limit_bytes = machine.memory_bytes - reserved.memory_bytes;
+  const auto kernel_limit = [](const std::string& name) {
+    return text::leading_number<std::int64_t>(kubelet::text_of_file("/proc/sys/kernel/" + name));
+  };
+  if (groups.has_controller("pids"))
+    out.pids_limit = policies::oci::all_pods_pids_limit(kernel_limit("pid_max"), kernel_limit("threads-max"));
   return out;
 }
 

@@ -36,7 +36,9 @@ using hook_queued_atom = caf::atom_constant<caf::atom("hookqueued")>;
 /// Runs one hook and exits. It is a separate actor, so a canceled job does not have to wait for a tenant's command.
 using backup_hook_actor = caf::typed_actor<
     /// Responds when the command has ended. A failed command is `runtime_failed` with a text for the user.
-    caf::reacts_to<run_atom>>;
+    caf::reacts_to<run_atom>,
+    /// Kills the command if it is running.
+    caf::reacts_to<cancel_atom>>;
 
 /// A message for the caller has the number of its job, because a canceled job can still send some.
 using backup_job_listener = caf::typed_actor<

@@ -53,10 +53,14 @@ backup_hook_actor::behavior_type backup_hook_behavior(backup_hook_self* self, no
   tell_state(self, [&s] { return api::json::object{{"hook", s.hook.label}}; });
   self->set_down_handler([self](caf::down_msg&) { start_task(execute_hook(self)); });
   return {[self, previous](run_atom) -> caf::result<void> {
-    self->state.response = self->make_promise<void>();
-    previous ? self->monitor(previous) : start_task(execute_hook(self));
-    return self->state.response;
-  }};
+            self->state.response = self->make_promise<void>();
+            previous ? self->monitor(previous) : start_task(execute_hook(self));
+            return self->state.response;
+          },
+          [self](cancel_atom) {
+            const runtime::container_id container{self->state.hook.container};
+            self->send(self->state.node->config.runtime.pods, cancel_atom::value, container);
+          }};
 }
 
 } // namespace

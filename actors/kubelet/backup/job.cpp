@@ -2,6 +2,7 @@
 #include "actors/framework/base/completion.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/send.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/kubelet/backup/freeze.hpp"
 #include "actors/kubelet/backup/journal_files.hpp"
@@ -155,7 +156,12 @@ task<error_or<>> backup_job::run_hook(backup_hook hook, hook_kind kind) {
   const caf::timespan grace = kind == hook_kind::post ? canceled_hook_grace : caf::timespan(0);
   completion<error_or<>> ended;
   queue_hook(hook, kind, ended.callback());
-  on_cancel(std::bind_front(&backup_job::abandon_hook, this, hook.label, grace, hook_callback(ended.callback())));
+  on_cancel([this, kind, grace, label = hook.label, actor = last_hooks_.at(hook.container),
+             finish = hook_callback(ended.callback())] {
+    // A post hook must finish, because it unlocks the application.
+    if (kind == hook_kind::pre) actors::notify(actor, cancel_atom::value);
+    abandon_hook(label, grace, finish);
+  });
   auto result = co_await ended;
   on_cancel_ = nullptr;
   co_return result;

@@ -46,7 +46,7 @@ public:
   void interrupt_wait();
   /// Explains a failure in a container. It waits briefly, because the runtime notices an exit a moment later.
   task<bool> has_container_ended(std::string id) const;
-  /// Stops waiting for the hook if the job is canceled. A hook whose container ends does not fail.
+  /// Kills the hook if the job is canceled. A hook whose container ends does not fail.
   task<> run_pre_hook(backup_hook hook);
   [[nodiscard]] std::string path_of(const job_volume& volume) const;
 

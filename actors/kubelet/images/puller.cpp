@@ -18,6 +18,8 @@ namespace node = policies::node;
 namespace {
 
 constexpr caf::timespan file_timeout = std::chrono::seconds(30);
+/// The puller cancels pulls itself, because a request that times out would leave its pull running.
+constexpr caf::timespan runtime_pull_timeout = std::chrono::years(1);
 
 /// Pulls of one image are the same only for pods with the same rights.
 std::string key_of(const pull_order& order) {
@@ -77,30 +79,52 @@ caf::result<shared<pulled_image>> puller_state::pull(const shared<pull_order>& o
   auto promise = self->make_promise<shared<pulled_image>>();
   auto key = key_of(*order);
   if (auto found = running.find(key); found != running.end()) {
-    found->second.waiting.emplace(order->pod_uid, promise);
+    found->second.waiting.emplace(order->waiter, promise);
     return promise;
   }
   auto queued = std::find_if(queue.begin(), queue.end(), [&](auto& j) { return j.first == key; });
   if (queued != queue.end())
-    queued->second.waiting.emplace(order->pod_uid, promise);
+    queued->second.waiting.emplace(order->waiter, promise);
   else
-    queue.push_back({key, {order, {{order->pod_uid, promise}}, false, tracing::current()}});
+    queue.emplace_back(key, pull_job{order, {{order->waiter, promise}}, false, tracing::current()});
   next();
   if (!running.contains(key))
     self->after("pull_overdue", node::pull_queue_timeout, [this, order] { mark_overdue(order); });
   return promise;
 }
 
-void puller_state::cancel(const std::string& pod_uid) {
+void puller_state::cancel(const std::string& waiter) {
   const auto leave = [&](pull_job& job) {
-    while (const auto found = job.waiting.extract(pod_uid))
-      found.mapped().deliver(make_error(errc::runtime_failed, "the pod has terminated"));
+    while (const auto found = job.waiting.extract(waiter))
+      found.mapped().deliver(make_error(errc::runtime_failed, "the pod no longer needs the image"));
   };
-  for (auto& [key, job] : running)
-    leave(job);
   for (auto& [key, job] : queue)
     leave(job);
   std::erase_if(queue, [](const auto& each) { return each.second.waiting.empty(); });
+  std::vector<std::string> unwanted;
+  for (auto& [key, job] : running) {
+    leave(job);
+    if (job.waiting.empty()) unwanted.push_back(key);
+  }
+  for (const auto& key : unwanted)
+    abort(key, "no pod needs the image");
+}
+
+/// Frees the slot at once. The pull's task ends when its current request returns.
+void puller_state::abort(const std::string& key, const std::string& reason) {
+  auto& job = running.at(key);
+  job.stop.request_stop();
+  self->send(services.images, cancel_atom::value, job.id);
+  finish(key, {}, make_error(errc::runtime_failed, reason));
+}
+
+/// A large image on a slow network may take longer, as long as it delays no other pull.
+void puller_state::check_deadline(const std::string& key, std::uint64_t id) {
+  const auto found = running.find(key);
+  if (found == running.end() || found->second.id != id) return;
+  const auto is_delayed = [&](const auto& each) { return each.second.order->image != found->second.order->image; };
+  if (std::ranges::none_of(queue, is_delayed)) return found->second.deadline->start(std::chrono::minutes(1));
+  abort(key, "the pull has timed out, and other pulls are waiting; see --max-parallel-image-pulls");
 }
 
 void puller_state::mark_overdue(const shared<pull_order>& order) {
@@ -112,31 +136,53 @@ void puller_state::mark_overdue(const shared<pull_order>& order) {
 void puller_state::next() {
   const auto limit = tunable("kubelet.image_pulls", config.pulls_max);
   while (true) {
-    std::vector<std::string> names;
-    names.reserve(running.size());
+    std::vector<node::pull_source> sources;
+    sources.reserve(running.size());
     for (const auto& each : running)
-      names.push_back(each.second.order->image);
+      sources.push_back({each.second.order->image, each.second.order->ns});
     const auto found = std::ranges::find_if(queue, [&](const auto& each) {
-      return node::may_start_pull(each.second.order->image, each.second.is_overdue, names, limit);
+      const auto& job = each.second;
+      return node::may_start_pull({job.order->image, job.order->ns}, job.is_overdue, sources, limit);
     });
     if (found == queue.end()) return;
     const auto key = found->first;
     const tracing::scope span(found->second.cause, "pull image");
     tracing::set_detail(found->second.order->image);
-    running.emplace(key, std::move(found->second));
+    auto& job = running.emplace(key, std::move(found->second)).first->second;
     queue.erase(found);
+    job.id = ++last_pull;
+    // The check can destroy the timer, so it must not run inside the timer's callback.
+    job.deadline = std::make_unique<actor_timer>(self->core(), "pull_deadline", [this, key, id = job.id] {
+      self->defer("pull_deadline", [this, key, id] { check_deadline(key, id); });
+    });
+    job.deadline->start(config.pull_timeout);
     start_task(run(key));
   }
 }
 
 task<> puller_state::run(std::string key) {
-  const auto order = running.at(key).order;
+  auto order = *running.at(key).order;
+  const auto stop = order.stop = running.at(key).stop.get_token();
+  const auto id = running.at(key).id;
+  const auto stoppable = share(std::move(order));
+  shared<pulled_image> pulled;
+  caf::error problem;
+  try {
+    pulled = co_await fetch(stoppable, id);
+  } catch (const request_error& error) {
+    problem = error.cause();
+  }
+  // After an abort, the key can belong to a later pull.
+  if (!stop.stop_requested()) finish(key, pulled, problem);
+}
+
+/// Throws `request_error`. Returns null if the pull is aborted before the runtime gets it.
+task<shared<pulled_image>> puller_state::fetch(shared<pull_order> order, std::uint64_t id) {
   const auto image = order->image;
   auto logins = order->logins;
   if (files) {
-    const auto own = co_await self->request(files, file_timeout, read_atom::value, order).or_error();
-    if (!own) co_return finish(key, {}, own.error());
-    logins.insert(logins.end(), (*own)->items.begin(), (*own)->items.end());
+    const auto own = co_await self->request(files, file_timeout, read_atom::value, order);
+    logins.insert(logins.end(), own->items.begin(), own->items.end());
   }
   std::vector<std::string> failed_providers;
   const auto matching = providers_for(image);
@@ -153,22 +199,30 @@ task<> puller_state::run(std::string key) {
     // The pull starts even if this write fails. The record is written again afterwards.
     co_await self->request(files, file_timeout, write_atom::value, access.text()).or_error();
   }
-  runtime::pull_request request{image, {}};
+  const auto record_failure = [&] {
+    if (logins.empty()) return;
+    access.failed(image);
+    save();
+  };
+  if (order->stop.stop_requested()) {
+    record_failure();
+    co_return shared<pulled_image>();
+  }
+  runtime::pull_request request{image, {}, id};
   for (const auto& login : logins)
     request.secrets.push_back({login.user, login.password});
   const auto start = env->now();
-  const auto pulled = co_await cri(config.pull_timeout).pull_image(std::move(request)).or_error();
-  if (!pulled && !logins.empty()) {
-    access.failed(image);
-    save();
+  const auto pulled = co_await cri(runtime_pull_timeout).pull_image(std::move(request)).or_error();
+  if (!pulled) {
+    record_failure();
+    throw request_error(with_failed_providers(pulled.error(), failed_providers));
   }
-  if (!pulled) co_return finish(key, {}, with_failed_providers(pulled.error(), failed_providers));
   const auto& info = **pulled;
   const auto by = static_cast<std::size_t>(info.opened_by);
   access.pulled(image, info.id, info.opened_by >= 0 && by < logins.size() ? std::optional(logins[by]) : std::nullopt);
   save();
   if (files) start_task(forget_removed_images());
-  finish(key, share(pulled_image{info, (env->now() - start).count()}), {});
+  co_return share(pulled_image{info, (env->now() - start).count()});
 }
 
 task<> puller_state::forget_removed_images() {
@@ -188,7 +242,7 @@ void puller_state::save() {
 void puller_state::finish(const std::string& key, const shared<pulled_image>& result, caf::error problem) {
   auto node = running.extract(key);
   if (node.empty()) return;
-  for (auto& [pod_uid, promise] : node.mapped().waiting) {
+  for (auto& [waiter, promise] : node.mapped().waiting) {
     if (result)
       promise.deliver(result);
     else
@@ -253,7 +307,7 @@ puller_actor::behavior_type puller(puller_state::self_pointer self, environment_
         return share(std::move(matching));
       },
       [self](stats_atom, const std::string& image) { return self->state.watch(image); },
-      [self](stop_atom, const std::string& pod_uid) { self->state.cancel(pod_uid); },
+      [self](stop_atom, const std::string& waiter) { self->state.cancel(waiter); },
   };
 }
 

@@ -29,12 +29,12 @@ using puller_actor =
                      caf::replies_to<list_atom, std::string>::with<shared<token_providers>>,
                      /// How far the pull of an image is, told after a while; zeros if it is over or nobody knows.
                      caf::replies_to<stats_atom, std::string>::with<runtime::pull_progress>,
-                     /// Fails the open pull requests of the pod with this UID. Pulls that have started continue.
+                     /// Fails the requests of this `pull_order::waiter`, and cancels a pull that has no other.
                      caf::reacts_to<stop_atom, std::string>>;
 
 struct puller_config {
   std::size_t pulls_max = 4;                          ///< at the same time; 1: one after another
-  caf::timespan pull_timeout = std::chrono::hours(2); ///< of one pull: a safeguard, not a measure of its length
+  caf::timespan pull_timeout = std::chrono::hours(2); ///< After this time, a pull fails if others wait for a slot.
   caf::timespan progress_interval = std::chrono::seconds(30);
   registry_access_config registries; ///< without a data directory nothing is kept, and the node has no users
 };
@@ -46,9 +46,12 @@ struct puller_state {
 
   struct pull_job {
     shared<pull_order> order;
-    std::multimap<std::string, response_promise<shared<pulled_image>>> waiting; ///< By the UID of the pod.
+    std::multimap<std::string, response_promise<shared<pulled_image>>> waiting; ///< By `pull_order::waiter`
     bool is_overdue = false;
     tracing::context cause{};
+    std::uint64_t id = 0; ///< Set when the pull starts
+    std::stop_source stop{};
+    std::unique_ptr<actor_timer> deadline{};
   };
   struct watcher {
     std::string image;
@@ -62,11 +65,14 @@ struct puller_state {
   void begin(const environment& e);
   [[nodiscard]] std::vector<provider_entry> providers_for(const std::string& image) const;
   caf::result<shared<pulled_image>> pull(const shared<pull_order>& order);
-  void cancel(const std::string& pod_uid);
+  void cancel(const std::string& waiter);
+  void abort(const std::string& key, const std::string& reason);
+  void check_deadline(const std::string& key, std::uint64_t id);
   void mark_overdue(const shared<pull_order>& order);
   void next();
   [[nodiscard]] runtime::client cri(caf::timespan timeout) const { return {self->core(), services, timeout}; }
   task<> run(std::string key);
+  task<shared<pulled_image>> fetch(shared<pull_order> order, std::uint64_t id);
   task<> forget_removed_images();
   void finish(const std::string& key, const shared<pulled_image>& result, caf::error problem);
   caf::result<runtime::pull_progress> watch(const std::string& image);
@@ -83,7 +89,7 @@ struct puller_state {
   std::map<std::string, pull_job> running;            ///< by image and users
   std::deque<std::pair<std::string, pull_job>> queue; ///< keys that are not running, each once
   std::map<std::uint64_t, watcher> watchers;
-  std::uint64_t last_watcher = 0;
+  std::uint64_t last_watcher = 0, last_pull = 0;
 };
 
 puller_actor::behavior_type puller(puller_state::self_pointer self, environment_ptr env, runtime::image_actor images,

@@ -100,6 +100,7 @@ struct provider_runner_state {
   }
 
   caf::result<shared<found_logins>> logins(const pull_order& order) {
+    if (order.stop.stop_requested()) return share(found_logins{});
     check_binary();
     runtime::node_logins provided;
     if (const auto ref = policies::oci::parse_reference(order.image))

@@ -8,6 +8,7 @@
 #include "policies/kubelet/images/image_access.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_event_based_actor.hpp>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -18,8 +19,10 @@ struct pull_order {
   std::string image;
   std::vector<policies::node::pull_login> logins; ///< From its Secrets
   bool named = false;                             ///< The local image has exactly this name.
-  std::string pod_uid = {};
+  std::string waiter = {};                        ///< Identifies the pod's container, so that it can stop waiting.
+  std::string ns = {};
   policies::oci::pull_account account = {}; ///< Set only if a provider with `tokenAttributes` matches the image.
+  std::stop_token stop = {};                ///< The puller sets it when it starts the pull.
 };
 
 struct found_logins {

@@ -106,6 +106,16 @@ bool has_name(const runtime::image_info& image, const std::string& name) {
   return std::ranges::find(names, wanted) != names.end();
 }
 
+bool needs_image(const pod_context& context, const std::string& container, const std::string& image) {
+  const auto spec = context.spec_of(container);
+  return spec && !context.record.ending && context.record.reason.empty() &&
+         std::ranges::count(node::images_of(*context.pod, spec), image, &node::wanted_image::name) > 0;
+}
+
+std::string pull_waiter(const pod_context& context, const std::string& container) {
+  return fmt::format("{}/{}", context.pod->uid(), container);
+}
+
 /// Records an Event whenever the puller reports progress, for as long as `pull` exists.
 task<> report_pull_progress(pod_context& context, std::string container, std::weak_ptr<const pull_order> pull) {
   const auto image = pull.lock()->image;
@@ -152,8 +162,6 @@ public:
     if (image_.policy == "Never") throw reject(node::image_never_pull(image_.name), missing_image_backoff);
     if (identity_.is_needed()) {
       co_await identity_.fetch_tokens();
-      // `abort_pulls` may have run meanwhile, and would have missed this pull.
-      if (context_.record.ending) throw pull_failed("the pod has terminated");
       order = identity_.added_to(*order);
     }
     co_return co_await pull(order);
@@ -192,6 +200,8 @@ private:
   }
 
   task<runtime::image_info> pull(shared<pull_order> order) {
+    // `cancel_unneeded_pulls` may have run during an earlier step, and would have missed this pull.
+    if (!needs_image(context_, container_, image_.name)) throw task_cancelled();
     context_.event(false, "Pulling", node::pulling_text(image_.name), container_);
     const auto requested = context_.now();
     const auto while_pulling = std::make_shared<const pull_order>(*order);
@@ -200,6 +210,7 @@ private:
     try {
       pulled = co_await context_.request(context_.ctx->puller, pull_timeout, runtime::pull_atom::value, order);
     } catch (const request_error& error) {
+      if (!needs_image(context_, container_, image_.name)) throw task_cancelled();
       identity_.discard_tokens();
       throw pull_failed(user_text(error.cause()) + identity_.skip_reasons());
     }
@@ -212,7 +223,11 @@ private:
 
   [[nodiscard]] shared<pull_order> order_for(const shared<runtime::image_info>& present,
                                              const shared<found_objects>& sources) const {
-    pull_order order{image_.name, {}, present && has_name(*present, image_.name), std::string(context_.pod->uid())};
+    pull_order order{image_.name,
+                     {},
+                     present && has_name(*present, image_.name),
+                     pull_waiter(context_, container_),
+                     std::string(context_.pod->ns())};
     if (!sources) return share(std::move(order));
     std::vector<const api::object*> secrets;
     std::vector<std::string> missing;
@@ -262,10 +277,12 @@ task<runtime::image_info> pod_images::ensure(std::string container, shared<found
   if (!spec) co_return runtime::image_info();
   const auto images = node::images_of(*context_.pod, spec);
   for (const auto& wanted : images) {
+    awaited_images_[container] = wanted.name;
     image_request request(context_, container, wanted, failed_images_[container], tokens_);
     auto image = co_await request.run(sources);
     if (!first) first = std::move(image);
   }
+  awaited_images_.erase(container);
   co_return std::move(first).value_or(runtime::image_info());
 }
 
@@ -285,9 +302,10 @@ void pod_images::show_pull_backoffs() {
   }
 }
 
-void pod_images::abort_pulls() const {
-  if (context_.any_container_busy())
-    actors::notify(context_.ctx->puller, stop_atom::value, std::string(context_.pod->uid()));
+void pod_images::cancel_unneeded_pulls() const {
+  for (const auto& [container, image] : awaited_images_)
+    if (context_.record.of(container).busy && !needs_image(context_, container, image))
+      actors::notify(context_.ctx->puller, stop_atom::value, pull_waiter(context_, container));
 }
 
 } // namespace troupe::actors::kubelet

@@ -61,12 +61,13 @@ public:
   task<runtime::image_info> ensure(std::string container, shared<found_objects> sources);
   /// Changes the waiting reason ErrImagePull to ImagePullBackOff once users have had time to see it.
   void show_pull_backoffs();
-  /// Keeps a deleted pod from waiting for a registry.
-  void abort_pulls() const;
+  /// Stops waiting for the pulls that a deletion, a failure or a change of the pod has made unnecessary.
+  void cancel_unneeded_pulls() const;
 
 private:
   pod_context& context_;
-  std::map<std::string, std::string> failed_images_; ///< The last image whose pull failed, by container.
+  std::map<std::string, std::string> failed_images_;  ///< The last image whose pull failed, by container.
+  std::map<std::string, std::string> awaited_images_; ///< By container, until `ensure` succeeds
   pull_tokens tokens_;
 };
 

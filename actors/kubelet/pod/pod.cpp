@@ -93,12 +93,10 @@ void pod_state::sync() {
   const auto span = context_.continue_trace();
   if (context_.trace) context_.trace = tracing::current();
   if (context_.pod->deleting() || context_.gone) context_.record.ending = true;
-  if (context_.record.ending) {
-    images_.abort_pulls();
-    return termination_.sync();
-  }
+  if (!context_.record.ending) eviction_.check_deadline();
+  images_.cancel_unneeded_pulls();
+  if (context_.record.ending) return termination_.sync();
   images_.show_pull_backoffs();
-  eviction_.check_deadline();
   context_.record.note_ends(context_.now(), context_.steady_now());
   const auto plan = node::plan_pod(*context_.pod, context_.record, context_.steady_now());
   if (plan.restart_all) return restart_all(plan.kills);

@@ -195,7 +195,8 @@ error_or<sandbox_record> cri_backend::make_sandbox(sandbox_record s) {
   if (!config.log_directory.empty())
     if (auto done = files::make_directories(config.log_directory, runtime::log_mode); !done)
       return tl::unexpected(done.error());
-  if (auto done = apply_pod_cgroup(cgroups_, s.cgroup, config.limits); !done) return tl::unexpected(done.error());
+  const auto limits = oci::with_pids_limit(config.limits, config_.node.all_pods);
+  if (auto done = apply_pod_cgroup(cgroups_, s.cgroup, limits); !done) return tl::unexpected(done.error());
   v1::RunPodSandboxRequest r;
   *r.mutable_config() = sandbox_message(config, config_.node.instance, s.cgroup);
   r.set_runtime_handler(config.handler);
@@ -282,14 +283,15 @@ std::vector<runtime::container_usage> cri_backend::stats(const std::vector<sandb
 }
 
 void cri_backend::exec(const container_record& c, const std::vector<std::string>& command, std::uint32_t limit_ms,
-                       std::function<void(runtime::exec_result)> done) {
+                       std::stop_token stop, std::function<void(runtime::exec_result)> done) {
   auto r = container_request<v1::ExecSyncRequest>(c.status.id);
   r.mutable_cmd()->Add(command.begin(), command.end());
   r.set_timeout((limit_ms + 999) / 1000);
-  client_.begin(r, std::chrono::milliseconds(limit_ms), [done](const net::cri::answer<v1::ExecSyncResponse>& answer) {
+  const auto respond = [done](const net::cri::answer<v1::ExecSyncResponse>& answer) {
     if (answer) return done({answer->exit_code(), false, answer->stdout(), answer->stderr()});
     done({-1, answer.error().is(net::cri::code::deadline_exceeded), {}, text_of(answer.error())});
-  });
+  };
+  client_.begin(r, std::chrono::milliseconds(limit_ms), respond, stop);
 }
 
 std::string cri_backend::network_namespace(const std::string& sandbox) const {

@@ -67,7 +67,7 @@ public:
                                               const std::vector<container_record>& containers,
                                               runtime::detail wanted) override;
   void exec(const container_record& c, const std::vector<std::string>& command, std::uint32_t limit_ms,
-            std::function<void(runtime::exec_result)> done) override;
+            std::stop_token stop, std::function<void(runtime::exec_result)> done) override;
   void watch(std::function<void(std::string)> ended) override;
 
   [[nodiscard]] const runtime::layout& where() const noexcept { return where_; }

@@ -34,8 +34,7 @@ runtime::images_actor::behavior_type images(runtime::images_state::self_pointer 
                                             const environment_ptr& env, std::uint32_t pulls) {
   auto* state = &self->state;
   const auto client = std::make_shared<net::cri::client>(endpoint);
-  state->pool.emplace(self, env, pulls + runtime::images_state::spare_workers);
-  tell_state(self, [state] { return state->pool->describe(); });
+  state->start(env, pulls);
   return {
       [=](load_atom, const std::string& path) {
         return state->in_lane<std::vector<std::string>>("load", [=] { return import_image(endpoint, path); });
@@ -46,9 +45,11 @@ runtime::images_actor::behavior_type images(runtime::images_state::self_pointer 
         });
       },
       [=](runtime::pull_atom, const shared<runtime::pull_request>& request) {
-        return state->in_lane<shared<image_info>>(request->image,
-                                                  [=] { return handle_of(pull_image(*client, *request)); });
+        const auto pull = state->track_pull(*request);
+        return state->in_lane<shared<image_info>>(
+            request->image, [=] { return handle_of(pull_image(*client, *request, pull->stop.get_token())); });
       },
+      [=](cancel_atom, std::uint64_t id) { state->cancel_pull(id); },
       [](runtime::progress_atom, const std::string&) { return runtime::pull_progress{}; },
       [=](status_atom, const std::string& name) {
         return state->in_lane<shared<image_info>>("read", [=] { return handle_of(find_image(*client, name)); });

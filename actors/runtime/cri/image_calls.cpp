@@ -24,11 +24,12 @@ error_or<std::optional<image_info>> find_image(net::cri::client& client, const s
   return found->has_image() ? std::optional(image_of(found->image())) : std::nullopt;
 }
 
-error_or<std::optional<image_info>> pull_image(net::cri::client& client, const runtime::pull_request& wanted) {
+error_or<std::optional<image_info>> pull_image(net::cri::client& client, const runtime::pull_request& wanted,
+                                               const std::stop_token& stop) {
   v1::PullImageRequest r;
   r.mutable_image()->set_image(wanted.image);
   auto attempt = [&]() -> error_or<std::optional<image_info>> {
-    auto done = client.call(r);
+    auto done = client.call(r, stop);
     if (!done) return failed(done.error());
     return find_image(client, done->image_ref());
   };

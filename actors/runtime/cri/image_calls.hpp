@@ -14,8 +14,8 @@ using image_list = std::vector<runtime::image_info>;
 [[nodiscard]] error_or<std::optional<runtime::image_info>> find_image(net::cri::client& client,
                                                                       const std::string& name);
 /// With each of the credentials, then without.
-[[nodiscard]] error_or<std::optional<runtime::image_info>> pull_image(net::cri::client& client,
-                                                                      const runtime::pull_request& wanted);
+[[nodiscard]] error_or<std::optional<runtime::image_info>>
+pull_image(net::cri::client& client, const runtime::pull_request& wanted, const std::stop_token& stop = {});
 [[nodiscard]] error_or<image_list> list_images(net::cri::client& client);
 /// One that is not there is fine.
 [[nodiscard]] error_or<> remove_image(net::cri::client& client, const std::string& name);

@@ -15,12 +15,14 @@
 #include <atomic>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <cerrno>
 #include <csignal>
 #include <cstring>
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <optional>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -73,7 +75,7 @@ public:
       : out_(io), err_(io), handle_(io), timer_(io), process_(std::move(process)),
         in_container_(std::move(in_container)), done_(std::move(done)) {}
 
-  void start(const text::command_line& argv, std::uint32_t limit_ms) {
+  void start(const text::command_line& argv, std::uint32_t limit_ms, const std::stop_token& stop) {
     int o[2] = {-1, -1}, e[2] = {-1, -1};
     if (::pipe2(o, O_CLOEXEC) != 0 || ::pipe2(e, O_CLOEXEC) != 0) return fail("pipe: too many open files");
     fd out_write(o[1]), err_write(e[1]);
@@ -90,6 +92,11 @@ public:
       if (!ec) me->ended();
     });
     if (limit_ms != 0) expire_after(std::chrono::milliseconds(limit_ms));
+    on_stop_.emplace(stop, [weak = weak_from_this(), executor = timer_.get_executor()] {
+      asio::post(executor, [weak] {
+        if (const auto me = weak.lock(); me && !me->finished_) me->expire_after({});
+      });
+    });
   }
 
 private:
@@ -186,6 +193,7 @@ private:
   net::process::child child_;
   exec_result result_;
   std::array<std::array<char, 16 * 1024>, 2> buffers_;
+  std::optional<std::stop_callback<std::function<void()>>> on_stop_;
   int open_ = 0;
   int pid_polls_left_ = 1000;
   int waits_ = 0;      ///< for what a child of the command may still write
@@ -304,12 +312,12 @@ text::command_line exec_arguments(const layout& where, const std::string& contai
 }
 
 void run_command(const layout& where, io_thread& io, const std::string& container,
-                 const std::vector<std::string>& command, std::uint32_t limit_ms, std::function<bool(int)> in_container,
-                 std::function<void(exec_result)> done) {
+                 const std::vector<std::string>& command, std::uint32_t limit_ms, const std::stop_token& stop,
+                 std::function<bool(int)> in_container, std::function<void(exec_result)> done) {
   const auto process = process_file(where, container, command, false);
   if (!process) return done({.exit_code = -1, .err = process.error().message()});
   std::make_shared<exec_call>(io.context(), *process, std::move(in_container), std::move(done))
-      ->start(exec_arguments(where, container, *process, false), limit_ms);
+      ->start(exec_arguments(where, container, *process, false), limit_ms, stop);
 }
 
 std::shared_ptr<pump> open_command(const layout& where, io_thread& io, const session_request& r,

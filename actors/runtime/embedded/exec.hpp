@@ -19,7 +19,7 @@ namespace troupe::actors::runtime {
                                                  weak_handle<> session);
 /// Runs a command and collects its output. `in_container` checks a PID before it is killed. Call it on the I/O thread.
 void run_command(const layout& where, io_thread& io, const std::string& container,
-                 const std::vector<std::string>& command, std::uint32_t limit_ms, std::function<bool(int)> in_container,
-                 std::function<void(exec_result)> done);
+                 const std::vector<std::string>& command, std::uint32_t limit_ms, const std::stop_token& stop,
+                 std::function<bool(int)> in_container, std::function<void(exec_result)> done);
 
 } // namespace troupe::actors::runtime

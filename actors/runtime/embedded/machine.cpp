@@ -107,14 +107,14 @@ std::vector<container_usage> machine::stats(const std::vector<sandbox_record>& s
 }
 
 void machine::exec(const container_record& c, const std::vector<std::string>& command, std::uint32_t limit_ms,
-                   std::function<void(exec_result)> done) {
+                   std::stop_token stop, std::function<void(exec_result)> done) {
   auto in_container = [groups = cgroups_, group = own(c.cgroup), init = static_cast<int>(c.status.pid)](int pid) {
     // A timeout must spare the container's main processes, even if the command's PID was reused by one of them.
     if (::getpgid(pid) == ::getpgid(init)) return false;
     return std::ranges::count(groups.processes(group), pid) > 0;
   };
-  io_->post([me = shared_from_this(), id = c.status.id, command, limit_ms, in_container, done = std::move(done)] {
-    run_command(me->where_, *me->io_, id, command, limit_ms, in_container, done);
+  io_->post([me = shared_from_this(), id = c.status.id, command, limit_ms, stop, in_container, done = std::move(done)] {
+    run_command(me->where_, *me->io_, id, command, limit_ms, stop, in_container, done);
   });
 }
 

@@ -33,7 +33,7 @@ public:
   std::vector<container_usage> stats(const std::vector<sandbox_record>& sandboxes,
                                      const std::vector<container_record>& containers, detail wanted) override;
   void exec(const container_record& c, const std::vector<std::string>& command, std::uint32_t limit_ms,
-            std::function<void(exec_result)> done) override;
+            std::stop_token stop, std::function<void(exec_result)> done) override;
   void watch(std::function<void(std::string)> ended) override {
     exits_.start(where_.exits(), std::move(ended), problems);
   }

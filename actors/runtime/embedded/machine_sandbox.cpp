@@ -121,7 +121,8 @@ error_or<sandbox_record> machine::make_sandbox(sandbox_record s) {
     if (auto done = save(s); !done) return done;
     if (!config.log_directory.empty())
       if (auto done = host_logs(where_.data).prepare_pod(config.log_directory); !done) return done;
-    if (auto done = cgroups_.make(s.cgroup, config.limits); !done) return done;
+    const auto limits = policies::oci::with_pids_limit(config.limits, config_.all_pods);
+    if (auto done = cgroups_.make(s.cgroup, limits); !done) return done;
     netlink::namespace_request spaces{.hostname = config.hostname, .sysctls = config.sysctls};
     if (!config.host_network) spaces.net = where_.network_namespace(s.status.id);
     if (!config.host_network) spaces.uts = directory + "/uts";

@@ -1,9 +1,11 @@
 #include "actors/runtime/embedded/stream_pump.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "net/owned/process.hpp"
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
+#include <csignal>
 #include <fcntl.h>
 #include <linux/sockios.h>
 #include <sys/ioctl.h>
@@ -261,7 +263,15 @@ void stream_pump::stop() {
   stragglers_.cancel();
   early_timer_.cancel();
   if (!child_alive_ && !ends_.started_file.empty()) ::unlink(ends_.started_file.c_str());
-  // A program that still runs is reaped when it ends; the wait for that keeps this object.
+  if (!child_alive_) return;
+  // As in Kubernetes, a command outlives its client, within the limits of its pod. The OCI runtime's process counts
+  // against the node, so it is killed once it has had time to pass on the hangup of a terminal.
+  stragglers_.expires_after(std::chrono::seconds(1));
+  stragglers_.async_wait([me = shared_from_this()](auto canceled) {
+    if (canceled || !me->child_alive_) return;
+    const int pid = me->ends_.child.pid; // It is not reaped yet, so no other process can have this PID.
+    if (const auto runtime = net::owned::process::verified(pid, [] { return true; })) runtime->signal(SIGKILL);
+  });
 }
 
 } // namespace troupe::actors::runtime

@@ -59,48 +59,50 @@ api::json::object describe(const hollow_images_state& s) {
 image_actor::behavior_type hollow_images(hollow_images_state::self_pointer self, caf::timespan delay) {
   tell_state(self, [self] { return describe(self->state); });
   return {
-    [=](load_atom, const std::string& path) -> caf::result<std::vector<std::string>> {
-      auto ref = oci::parse_reference(path.substr(path.rfind('/') + 1));
-      if (!ref) return make_error(errc::invalid_argument, ref.error().message());
-      self->state.add(*ref);
-      return std::vector<std::string>{ref->text()};
-    },
-    [=](list_atom) {
-      std::vector<image_info> out;
-      for (auto& [name_, image] : self->state.images) out.push_back(*image);
-      return share(std::move(out));
-    },
-    [=](pull_atom, const shared<pull_request>& request) -> caf::result<shared<image_info>> {
-      auto ref = oci::parse_reference(request->image);
-      if (!ref)
-        return make_error(errc::runtime_failed,
-                          fmt::format("couldn't parse image name \"{}\": {}", request->image, ref.error()));
-      auto image = self->state.add(*ref);
-      if (delay.count() == 0) return image;
-      // The answer comes late, the image is there at once: nobody can tell the difference.
-      auto answer = self->make_promise<shared<image_info>>();
-      ++self->state.pulling;
-      self->after("image_pulled", delay, [self, answer, image] {
-        answer.deliver(image);
-        --self->state.pulling;
-      });
-      return answer;
-    },
-    [=](progress_atom, const std::string&) { return pull_progress{}; },
-    [=](status_atom, const std::string& text) { return self->state.find(text); },
-    [=](remove_atom, const std::string& text) {
-      if (auto image = self->state.find(text))
-        std::erase_if(self->state.images, [&](auto& e) { return e.second->id == image->id; });
-    },
-    [=](stats_atom) {
-      disk_usage out;
-      out.path = "/hollow";
-      out.used_bytes = self->state.images.size() * hollow_image_bytes;
-      out.capacity_bytes = 100ull << 30;
-      out.available_bytes = out.capacity_bytes - std::min(out.capacity_bytes, out.used_bytes);
-      out.capacity_inodes = out.available_inodes = 1'000'000;
-      return out;
-    },
+      [=](load_atom, const std::string& path) -> caf::result<std::vector<std::string>> {
+        auto ref = oci::parse_reference(path.substr(path.rfind('/') + 1));
+        if (!ref) return make_error(errc::invalid_argument, ref.error().message());
+        self->state.add(*ref);
+        return std::vector<std::string>{ref->text()};
+      },
+      [=](list_atom) {
+        std::vector<image_info> out;
+        for (auto& [name_, image] : self->state.images)
+          out.push_back(*image);
+        return share(std::move(out));
+      },
+      [=](pull_atom, const shared<pull_request>& request) -> caf::result<shared<image_info>> {
+        auto ref = oci::parse_reference(request->image);
+        if (!ref)
+          return make_error(errc::runtime_failed,
+                            fmt::format("couldn't parse image name \"{}\": {}", request->image, ref.error()));
+        auto image = self->state.add(*ref);
+        if (delay.count() == 0) return image;
+        // The answer comes late, the image is there at once: nobody can tell the difference.
+        auto answer = self->make_promise<shared<image_info>>();
+        ++self->state.pulling;
+        self->after("image_pulled", delay, [self, answer, image] {
+          answer.deliver(image);
+          --self->state.pulling;
+        });
+        return answer;
+      },
+      [](cancel_atom, std::uint64_t) {},
+      [=](progress_atom, const std::string&) { return pull_progress{}; },
+      [=](status_atom, const std::string& text) { return self->state.find(text); },
+      [=](remove_atom, const std::string& text) {
+        if (auto image = self->state.find(text))
+          std::erase_if(self->state.images, [&](auto& e) { return e.second->id == image->id; });
+      },
+      [=](stats_atom) {
+        disk_usage out;
+        out.path = "/hollow";
+        out.used_bytes = self->state.images.size() * hollow_image_bytes;
+        out.capacity_bytes = 100ull << 30;
+        out.available_bytes = out.capacity_bytes - std::min(out.capacity_bytes, out.used_bytes);
+        out.capacity_inodes = out.available_inodes = 1'000'000;
+        return out;
+      },
   };
 }
 

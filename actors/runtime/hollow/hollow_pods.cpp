@@ -307,29 +307,30 @@ runtime_actor::behavior_type hollow_pods(hollow_state::self_pointer self, enviro
   });
   tell_state(self, [self] { return describe(self->state); });
   return {
-    [=](run_atom, const shared<sandbox_config>& c) { return self->state.run_sandbox(c); },
-    [=](stop_atom, const sandbox_id& id) { self->state.stop_sandbox(id.value); },
-    [=](remove_atom, const sandbox_id& id) { self->state.remove_sandbox(id.value); },
-    [=](resize_atom, const shared<pod_limits>&) {},
-    [=](list_atom) { return self->state.list(); },
-    [=](watch_atom, const caf::actor& subscriber) {
-      self->state.subscribers.push_back(subscriber);
-      self->monitor(subscriber);
-    },
-    [=](version_atom) { return share(version{"troupe-hollow", "1", {}}); },
-    [=](write_atom, const std::string& cidr) { return use(self->state, cidr); },
-    [=](create_atom, const sandbox_id& sandbox, const shared<container_config>& c) {
-      return self->state.create(sandbox.value, c);
-    },
-    [=](start_atom, const container_id& id) { return self->state.start(id.value); },
-    [=](stop_atom, const container_id& id, std::uint32_t grace) { return self->state.stop(id.value, grace); },
-    [=](remove_atom, const container_id& id) { self->state.remove(id.value); },
-    [=](status_atom, const container_id& id) { return self->state.status(id.value); },
-    [=](exec_atom, const container_id& id, const std::vector<std::string>& command, std::uint32_t) {
-      return self->state.exec(id.value, command);
-    },
-    [=](rotate_atom, const container_id&, std::uint32_t) {},
-    [=](stats_atom, detail) { return self->state.stats(); },
+      [=](run_atom, const shared<sandbox_config>& c) { return self->state.run_sandbox(c); },
+      [=](stop_atom, const sandbox_id& id) { self->state.stop_sandbox(id.value); },
+      [=](remove_atom, const sandbox_id& id) { self->state.remove_sandbox(id.value); },
+      [=](resize_atom, const shared<pod_limits>&) {},
+      [=](list_atom) { return self->state.list(); },
+      [=](watch_atom, const caf::actor& subscriber) {
+        self->state.subscribers.push_back(subscriber);
+        self->monitor(subscriber);
+      },
+      [=](version_atom) { return share(version{"troupe-hollow", "1", {}}); },
+      [=](write_atom, const std::string& cidr) { return use(self->state, cidr); },
+      [=](create_atom, const sandbox_id& sandbox, const shared<container_config>& c) {
+        return self->state.create(sandbox.value, c);
+      },
+      [=](start_atom, const container_id& id) { return self->state.start(id.value); },
+      [=](stop_atom, const container_id& id, std::uint32_t grace) { return self->state.stop(id.value, grace); },
+      [=](remove_atom, const container_id& id) { self->state.remove(id.value); },
+      [=](status_atom, const container_id& id) { return self->state.status(id.value); },
+      [](cancel_atom, const container_id&) {},
+      [=](exec_atom, const container_id& id, const std::vector<std::string>& command, std::uint32_t) {
+        return self->state.exec(id.value, command);
+      },
+      [=](rotate_atom, const container_id&, std::uint32_t) {},
+      [=](stats_atom, detail) { return self->state.stats(); },
   };
 }
 

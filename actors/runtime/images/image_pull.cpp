@@ -23,6 +23,11 @@ namespace {
 
 constexpr std::size_t layers_at_once = 3;
 
+/// How long to wait for another pull of a layer: the time for a download at 1 MB/s.
+std::chrono::milliseconds shared_layer_wait(const oci::descriptor& layer) {
+  return std::chrono::seconds(15) + std::chrono::milliseconds(layer.size / 1000);
+}
+
 /// Fills the pipe from the registry, and checks the digest on the way. A failed transfer is `unavailable`.
 error_or<> download(registry::repository& from, const oci::descriptor& layer, block_pipe& to,
                     std::atomic<std::uint64_t>& done) {
@@ -81,8 +86,9 @@ class image_pull {
 public:
   image_pull(image_store& store, const oci::reference& ref, std::vector<registry::host> hosts, registry::login who,
              pull_state& state)
-      : store_(store), ref_(ref), from_(ref, std::move(hosts), std::move(who), {.given_up = store.given_up_}),
-        held_(store.layers_), state_(state) {}
+      : store_(store), ref_(ref), from_(ref, std::move(hosts), std::move(who), {.stop = stop_.get_token()}),
+        held_(store.layers_), state_(state), guard_(store.directory_, stop_.get_token()),
+        on_cancel_(state.stop.get_token(), [this] { stop_.request_stop(); }) {}
 
   /// The error is `unauthenticated` if other credentials may help.
   error_or<stored_image> run() {
@@ -121,6 +127,7 @@ public:
   }
 
   [[nodiscard]] bool introduced() const { return from_.introduced(); }
+  [[nodiscard]] bool exceeded_limit() const { return guard_.was_exceeded(); }
 
 private:
   static bool is_index(const registry::document& d) {
@@ -158,13 +165,9 @@ private:
     for (auto i : order)
       if (!store_.layers_.has(ids[i])) state_.total += manifest.layers[i].size;
     std::atomic<std::size_t> next = 0;
-    std::atomic<bool> failed = false;
-    error_or<> outcome; // Only the first thread that fails writes this.
     auto work = [&] {
-      for (auto i = next++; i < order.size() && !failed; i = next++) {
-        auto done = or_error([&] { return fetch_layer(manifest.layers[order[i]], ids[order[i]]); });
-        if (!done && !failed.exchange(true)) outcome = std::move(done);
-      }
+      for (auto i = next++; i < order.size() && !stop_.stop_requested(); i = next++)
+        fetch_layer(manifest.layers[order[i]], ids[order[i]]);
     };
     std::vector<std::future<void>> others; // Unlike threads, these can be destroyed by an exception.
     for (std::size_t i = 1; i < std::min(order.size(), layers_at_once); ++i)
@@ -172,25 +175,36 @@ private:
     work();
     for (auto& other : others)
       other.get();
-    return outcome;
+    return stop_.stop_requested() ? layers_outcome_ : error_or<>();
   }
 
-  error_or<> fetch_layer(const oci::descriptor& layer, const std::string& diff_id) {
+  void fetch_layer(const oci::descriptor& layer, const std::string& diff_id) {
     error_or<std::string_view> last_block; // An error loses its code when it passes through libarchive.
-    const auto done = store_.layers_.keep(held_, diff_id, [&]() -> error_or<block_source> {
-      auto download = std::make_shared<layer_download>(from_, layer, state_.done);
-      return [download, &last_block] { return last_block = download->next(); };
-    });
-    if (done) return {};
-    if (!last_block && last_block.error().code() == error_code::unavailable) return failure(last_block.error());
-    return failure("failed to extract layer " + diff_id, done.error());
+    // Its destructor waits for the registry, so it must run after the stop request.
+    std::unique_ptr<layer_download> download;
+    const auto open = [&]() -> error_or<block_source> {
+      download = std::make_unique<layer_download>(from_, layer, state_.done);
+      return [&] { return last_block = download->next(); };
+    };
+    const auto done =
+        or_error([&] { return store_.layers_.keep(held_, diff_id, guard_, shared_layer_wait(layer), open); });
+    // Only the first request succeeds, so the pull reports the original failure.
+    if (done || !stop_.request_stop()) return;
+    if (!last_block && last_block.error().code() == error_code::unavailable)
+      layers_outcome_ = failure(last_block.error());
+    else
+      layers_outcome_ = failure("failed to extract layer " + diff_id, done.error());
   }
 
   image_store& store_;
+  std::stop_source stop_; ///< Stops all downloads when the pull is canceled or one layer fails.
+  error_or<> layers_outcome_ = failure(error_code::canceled, "context canceled");
   const oci::reference& ref_;
   registry::repository from_;
   layer_store::hold held_;
   pull_state& state_;
+  unpack_guard guard_;
+  std::stop_callback<std::function<void()>> on_cancel_;
 };
 
 error_or<stored_image> image_store::pull(const pull_request& request, const std::shared_ptr<pull_state>& state) {
@@ -213,11 +227,13 @@ error_or<stored_image> image_store::pull(const pull_request& request, const std:
       host.own_login = registry::login{login->user, login->password};
   }
   error_or<stored_image> out;
+  bool exceeded_limit = false;
   for (std::size_t i = 0; i <= request.secrets.size(); ++i) {
     const bool known = i < request.secrets.size();
     auto who = known ? registry::login{request.secrets[i].user, request.secrets[i].password} : registry::login{};
     image_pull attempt(*this, *ref, *hosts, std::move(who), *state);
     auto done = attempt.run();
+    exceeded_limit = attempt.exceeded_limit();
     if (done) {
       done->opened_by = attempt.introduced() ? static_cast<std::int32_t>(i) : -1;
       out = std::move(*done);
@@ -228,6 +244,7 @@ error_or<stored_image> image_store::pull(const pull_request& request, const std:
     if (i == 0 || is_final) out = std::move(done);
     if (is_final) break;
   }
+  if (!out && (exceeded_limit || state->stop.stop_requested())) remove_unused_layers();
   for (const auto& [file, error] : of_node.errors) {
     if (out)
       spdlog::warn("images: credentials_not_used source={} error=\"{}\"", file, error);

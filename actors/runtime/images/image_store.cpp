@@ -121,18 +121,39 @@ error_or<stored_image> image_store::add(const source& from) {
   if (config->diff_ids.size() != from.layer_files.size())
     return failure(fmt::format("the image has {} layers, but its configuration lists {}", from.layer_files.size(),
                                config->diff_ids.size()));
-  layer_store::hold held(layers_);
-  auto size = from.config.size();
-  for (std::size_t i = 0; i < from.layer_files.size(); ++i) {
-    auto& file = from.layer_files[i];
-    auto digest = i < from.layer_digests.size() ? from.layer_digests[i] : std::string();
-    if (auto kept = layers_.keep(held, config->diff_ids[i], [&] { return blocks_of_file(file, digest); }); !kept)
-      return tl::unexpected(kept.error());
-    std::error_code ec;
-    size += std::filesystem::file_size(file, ec);
+  std::optional<layer_store::hold> held(std::in_place, layers_);
+  unpack_guard guard(directory_);
+  if (const auto added = add_layers(from, config->diff_ids, *held, guard); !added) {
+    held.reset();
+    remove_unused_layers();
+    return failure(added.error());
   }
+  auto size = from.config.size();
+  std::error_code unreadable;
+  for (const auto& file : from.layer_files)
+    if (const auto bytes = std::filesystem::file_size(file, unreadable); !unreadable) size += bytes;
   return record(from.config, size, from.tags, from.digests);
 }
+
+error_or<> image_store::add_layers(const source& from, const names& diff_ids, const layer_store::hold& held,
+                                   unpack_guard& guard) {
+  // A second copy from a local file costs little.
+  constexpr std::chrono::seconds wait_max{10};
+  for (std::size_t i = 0; i < from.layer_files.size(); ++i) {
+    const auto digest = i < from.layer_digests.size() ? from.layer_digests[i] : std::string();
+    const auto open = [&] { return blocks_of_file(from.layer_files[i], digest); };
+    if (auto kept = layers_.keep(held, diff_ids[i], guard, wait_max, open); !kept) return kept;
+  }
+  return {};
+}
+
+void image_store::remove_unused_layers() {
+  const lock held(directory_);
+  const bool copies_agree = files::read(directory_ + index_files[0]) == files::read(directory_ + index_files[1]);
+  if (copies_agree && !has_lost_index()) layers_.sweep(layer_names(list()));
+}
+
+void image_store::remove_abandoned_files() const { work_directory::remove_abandoned(directory_); }
 
 error_or<stored_image> image_store::record(const std::string& text, std::uint64_t size, names tags,
                                            const names& digests) {
@@ -200,7 +221,7 @@ error_or<> image_store::remove(const std::string& text) {
 }
 
 void image_store::clean() {
-  work_directory::remove_abandoned(directory_);
+  remove_abandoned_files();
   lock held(directory_);
   for (auto& name : files::names(directory_))
     if (name.starts_with("index.") && (name.find(".new") != name.npos || name.find(".tmp") != name.npos))

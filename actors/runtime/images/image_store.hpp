@@ -33,6 +33,7 @@ struct stored_image {
 /// How far a pull is, in bytes as they come from the registry.
 struct pull_state {
   std::atomic<std::uint64_t> done{0}, total{0}; ///< total 0: not known yet
+  std::stop_source stop;                        ///< Cancels the pull.
 };
 
 /// Images on disk:
@@ -52,12 +53,10 @@ public:
   /// several platforms the node's own is taken.
   [[nodiscard]] error_or<names> load(const std::string& path);
   /// Fetches from a registry or its mirrors (`certs.d` beside the store, in /etc/containerd or /etc/docker). Errors are
-  /// texts as in `policies/runtime/pull_error.hpp`. Layers that have come stay for the next try.
-  /// `state` shows the progress, and is reset at the end.
+  /// texts as in `policies/runtime/pull_error.hpp`. Complete layers stay for the next try, unless the pull
+  /// was canceled or exceeded a limit. `state` shows the progress, and is reset at the end.
   [[nodiscard]] error_or<stored_image> pull(const pull_request& request,
                                             const std::shared_ptr<pull_state>& state = std::make_shared<pull_state>());
-  /// Ends all pulls of this object, now and later.
-  void give_up() { *given_up_ = true; }
 
   [[nodiscard]] std::vector<stored_image> list() const;
   /// By full or short name, name with digest, id, or the id's first digits.
@@ -69,6 +68,8 @@ public:
   [[nodiscard]] disk_usage usage() const;
   /// Removes what processes that are gone left unfinished.
   void clean();
+  /// Removes the temporary files of pulls and imports whose process was killed.
+  void remove_abandoned_files() const;
   /// Whether an index exists, and neither of its copies can be read.
   [[nodiscard]] bool has_lost_index() const;
   [[nodiscard]] std::string index_path() const;
@@ -93,13 +94,15 @@ private:
   error_or<names> load_layout(const std::string& directory);
   error_or<names> load_saved(const std::string& directory);
   error_or<source> read_layout(const std::string& directory, const policies::oci::descriptor& at);
+  error_or<> add_layers(const source& from, const names& diff_ids, const layer_store::hold& held, unpack_guard& guard);
+  /// Removes the layers that failed pulls and imports have left.
+  void remove_unused_layers();
   error_or<> write_index(const std::vector<stored_image>& all);
   /// Puts an image whose layers are here into the list.
   error_or<stored_image> record(const std::string& config, std::uint64_t size, names tags, const names& digests);
 
   std::string directory_, hosts_directory_;
   layer_store layers_;
-  std::shared_ptr<std::atomic<bool>> given_up_ = std::make_shared<std::atomic<bool>>(false);
 };
 
 using net::registry::digest_of;
@@ -107,9 +110,10 @@ using net::registry::digest_of;
 /// Unpacks a layer archive, in any compression, into an empty directory as an overlay's lower directory. Nothing is
 /// written outside of it, whatever the archive says. An empty digest is not checked.
 [[nodiscard]] error_or<> unpack_layer(const block_source& from, const std::string& diff_id,
-                                      const std::string& directory, implied_directories* implied = nullptr);
+                                      const std::string& directory, unpack_guard& guard,
+                                      implied_directories* implied = nullptr);
 /// Unpacks the regular files of a tar archive that holds an image, in any compression.
-[[nodiscard]] error_or<> unpack_archive(const std::string& file, const std::string& directory);
+[[nodiscard]] error_or<> unpack_archive(const std::string& file, const std::string& directory, unpack_guard& guard);
 
 /// What this machine runs.
 [[nodiscard]] policies::oci::platform machine_platform();

@@ -122,12 +122,14 @@ error_or<image_store::names> image_store::load_saved(const std::string& director
 }
 
 error_or<image_store::names> image_store::load(const std::string& path) {
+  remove_abandoned_files();
   std::error_code ec;
   if (std::filesystem::is_directory(path, ec)) return load_layout(path);
   if (!std::filesystem::is_regular_file(path, ec))
     return failure(fmt::format("{}: no such file or directory", path));
   work_directory work(directory_);
-  if (auto done = unpack_archive(path, work.path()); !done) return tl::unexpected(done.error());
+  unpack_guard guard(directory_);
+  if (auto done = unpack_archive(path, work.path(), guard); !done) return tl::unexpected(done.error());
   // docker writes both forms into one archive; only its own has all names.
   if (files::exists(work.path() + "/manifest.json")) return load_saved(work.path());
   return load_layout(work.path());

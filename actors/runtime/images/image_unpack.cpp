@@ -6,6 +6,7 @@
 #include "net/registry/digest.hpp"
 #include "policies/runtime/image.hpp"
 #include "policies/text/error.hpp"
+#include <algorithm>
 #include <archive.h>
 #include <archive_entry.h>
 #include <climits>
@@ -32,7 +33,7 @@ namespace troupe::actors::runtime {
 /// Symbolic links resolve as if that directory were the root, so no entry can write outside of it.
 class layer_writer {
 public:
-  explicit layer_writer(std::string root);
+  layer_writer(std::string root, unpack_guard::meter& meter);
 
   /// Writes the entry whose header was just read from the archive.
   [[nodiscard]] error_or<> write(archive* from, archive_entry* entry);
@@ -51,10 +52,12 @@ private:
   [[nodiscard]] error_or<> write_hard_link(const std::string& target, const std::string& name);
 
   std::string root_;
+  unpack_guard::meter& meter_;
   directory parent_;                       ///< Contains the current entry.
   std::optional<std::string> parent_name_; ///< The archive's name for `parent_`, while it resolves to it.
   implied_directories implied_;
   std::vector<std::pair<std::string, timespec>> directory_times_;
+  std::size_t implied_bytes_ = 0, directory_times_bytes_ = 0; ///< Estimates of their memory
 };
 
 namespace oci = policies::oci;
@@ -63,6 +66,8 @@ using net::process::fd;
 namespace {
 
 constexpr int layer_links_max = 255;
+/// For each of the two lists of directories. This is enough for about 100,000 typical paths.
+constexpr std::size_t directory_list_bytes_max = 16 << 20, directory_list_entry_bytes = 80;
 constexpr int layer_directory_flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
 
 /// "a/../b" is "b". Fails for a name that leaves the root.
@@ -145,7 +150,7 @@ error_or<> set_entry_metadata(archive_entry* entry, int parent, const std::strin
 
 } // namespace
 
-layer_writer::layer_writer(std::string root) : root_(std::move(root)) {}
+layer_writer::layer_writer(std::string root, unpack_guard::meter& meter) : root_(std::move(root)), meter_(meter) {}
 
 error_or<layer_writer::directory> layer_writer::resolve(const std::string& path, bool create) {
   auto top = [&] { return directory{fd(::open(root_.c_str(), layer_directory_flags)), {}}; };
@@ -159,6 +164,10 @@ error_or<layer_writer::directory> layer_writer::resolve(const std::string& path,
     const int parent = at.handle.number();
     fd next(::openat(parent, name.c_str(), layer_directory_flags));
     if (!next && errno == ENOENT && create) {
+      if (auto counted = meter_.add(0, 1); !counted) return failure(counted.error());
+      implied_bytes_ += at.path.size() + name.size() + directory_list_entry_bytes;
+      if (implied_bytes_ > directory_list_bytes_max)
+        return failure(error_code::limit_exceeded, "the layer has too many directories without an entry of their own");
       if (::mkdirat(parent, name.c_str(), 0700) == 0) next.reset(::openat(parent, name.c_str(), layer_directory_flags));
       if (!next || ::fchmod(next.number(), 0755) != 0)
         return files::errno_failure("create directory " + at.path + name);
@@ -226,7 +235,10 @@ error_or<> layer_writer::write_plain(archive* from, archive_entry* entry, const 
     done = write_hard_link(linked, name);
   } else if (type == AE_IFDIR) {
     if (::mkdirat(parent, name.c_str(), 0700) != 0 && errno != EEXIST) done = files::errno_failure("create");
-    directory_times_.emplace_back(parent_.path + name, entry_time(entry));
+    // Further directories keep the time of their unpacking.
+    directory_times_bytes_ += parent_.path.size() + name.size() + directory_list_entry_bytes;
+    if (directory_times_bytes_ <= directory_list_bytes_max)
+      directory_times_.emplace_back(parent_.path + name, entry_time(entry));
   } else if (type == AE_IFLNK) {
     const auto* target = archive_entry_symlink(entry);
     if (::symlinkat(target ? target : "", parent, name.c_str()) != 0) done = files::errno_failure("create");
@@ -240,6 +252,7 @@ error_or<> layer_writer::write_plain(archive* from, archive_entry* entry, const 
 }
 
 error_or<> layer_writer::write(archive* from, archive_entry* entry) {
+  if (auto counted = meter_.add(0, 1); !counted) return counted;
   auto path = entry_path(archive_entry_pathname(entry));
   if (!path) return tl::unexpected(path.error());
   const auto meaning = oci::classify(*path);
@@ -285,6 +298,9 @@ std::string text_of(archive* a) {
 
 /// Compressed bytes as the plain archive in them, and its digest.
 struct plain_source {
+  explicit plain_source(unpack_guard::meter& counter) : meter(counter) {}
+
+  unpack_guard::meter& meter;
   block_source packed, unzip;
   reader filter; ///< for all compressions but gzip, which is by far the most frequent
   net::registry::digester plain;
@@ -334,6 +350,13 @@ struct plain_source {
 
   /// The next block of the plain archive; none at its end.
   error_or<std::string_view> next() {
+    auto block = decompress();
+    if (!block) return block;
+    if (auto counted = meter.add(block->size()); !counted) return failure(counted.error());
+    return block;
+  }
+
+  error_or<std::string_view> decompress() {
     if (unzip) {
       auto block = unzip();
       if (block) plain.add(*block);
@@ -417,16 +440,14 @@ error_or<> in_own_root(const std::string& directory, const std::function<error_o
   return out;
 }
 
-} // namespace
-
-error_or<> unpack_layer(const block_source& from, const std::string& diff_id, const std::string& directory,
-                        implied_directories* implied) {
-  auto source = std::make_unique<plain_source>();
+error_or<> write_layer(const block_source& from, const std::string& diff_id, const std::string& directory,
+                       unpack_guard::meter& meter, implied_directories* implied) {
+  auto source = std::make_unique<plain_source>(meter);
   source->pads = !diff_id.empty(); // Only the digest tells such a layer from one that was cut off.
   if (auto opened = source->open(from); !opened) return opened;
   auto tar = source->tar();
   if (!tar) return failure("the layer is not a tar archive");
-  layer_writer to(directory);
+  layer_writer to(directory, meter);
   // This runs in the "C" locale, where libarchive leaves names as they are. In a UTF-8 locale it would normalize them.
   archive_entry* entry = nullptr;
   for (int r = 0; (r = archive_read_next_header(tar.get(), &entry)) != ARCHIVE_EOF;) {
@@ -441,9 +462,8 @@ error_or<> unpack_layer(const block_source& from, const std::string& diff_id, co
   return {};
 }
 
-namespace {
 /// Regular files and links between them; that is all that image archives are made of.
-error_or<> unpack_files(archive* from) {
+error_or<> unpack_files(archive* from, unpack_guard::meter& meter) {
   writer to(archive_write_disk_new());
   archive_write_disk_set_options(to.get(), ARCHIVE_EXTRACT_SECURE_NODOTDOT);
   archive_entry* entry = nullptr;
@@ -454,6 +474,9 @@ error_or<> unpack_files(archive* from) {
     auto* name = archive_entry_pathname(entry);
     auto safe = name ? oci::safe_path(name) : std::nullopt;
     if (!safe) return failure("the archive has an entry outside of its root");
+    // libarchive also creates the missing parents.
+    const auto parents = static_cast<std::uint64_t>(std::ranges::count(*safe, '/'));
+    if (auto counted = meter.add(0, 1 + parents); !counted) return counted;
     auto type = archive_entry_filetype(entry);
     if (safe->empty() || (type != AE_IFREG && type != AE_IFDIR && type != AE_IFLNK)) continue;
     archive_entry_set_pathname(entry, ("/" + *safe).c_str());
@@ -466,16 +489,24 @@ error_or<> unpack_files(archive* from) {
     if (auto done = write_entry(from, to.get(), entry); !done) return done;
   }
 }
+
 } // namespace
 
-error_or<> unpack_archive(const std::string& file, const std::string& directory) {
+error_or<> unpack_layer(const block_source& from, const std::string& diff_id, const std::string& directory,
+                        unpack_guard& guard, implied_directories* implied) {
+  unpack_guard::meter meter(guard);
+  return meter.explain(write_layer(from, diff_id, directory, meter, implied));
+}
+
+error_or<> unpack_archive(const std::string& file, const std::string& directory, unpack_guard& guard) {
+  unpack_guard::meter meter(guard);
   auto from = blocks_of_file(file, {});
   if (!from) return tl::unexpected(from.error());
-  auto source = std::make_unique<plain_source>();
+  auto source = std::make_unique<plain_source>(meter);
   if (auto opened = source->open(*from); !opened) return tl::unexpected(opened.error());
   auto tar = source->tar();
   if (!tar) return failure(fmt::format("{} is not a tar archive", file));
-  auto done = in_own_root(directory, [&] { return unpack_files(tar.get()); });
+  auto done = meter.explain(in_own_root(directory, [&] { return unpack_files(tar.get(), meter); }));
   if (!done) return failure(fmt::format("{}", file), done.error());
   return done;
 }

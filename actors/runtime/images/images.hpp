@@ -9,6 +9,7 @@
 #include <caf/typed_event_based_actor.hpp>
 #include <memory>
 #include <optional>
+#include <set>
 #include <type_traits>
 
 namespace troupe::actors::runtime {
@@ -25,8 +26,21 @@ struct images_state {
   explicit images_state(self_pointer s) : self(s) {}
   /// A thread in the middle of a pull would keep the process from ending.
   ~images_state() {
-    if (store) store->give_up();
+    cancel_pulls([](const auto&) { return true; });
   }
+
+  struct tracked_pull {
+    caf::actor_id caller = 0;
+    std::uint64_t id = 0;
+    std::string image;
+    std::weak_ptr<pull_state> state; ///< The job owns it.
+  };
+
+  void start(environment_ptr env, std::uint32_t parallel_pulls);
+  /// Registers the pull of the current message, so that its sender can cancel it.
+  [[nodiscard]] std::shared_ptr<pull_state> track_pull(const pull_request& request);
+  void cancel_pull(std::uint64_t id);
+  void cancel_pulls(const std::function<bool(const tracked_pull&)>& matches) const;
 
   /// Runs `verb` on a worker, and responds with the value or error that it returns.
   template <class T, class Verb> caf::result<T> in_lane(const std::string& lane, Verb verb) {
@@ -51,7 +65,8 @@ struct images_state {
   self_pointer self;
   std::shared_ptr<image_store> store; ///< Null with a CRI runtime.
   std::optional<worker_pool> pool;
-  std::map<std::string, std::weak_ptr<pull_state>> pulls; ///< By the requested image; the jobs own the values.
+  std::vector<tracked_pull> pulls;
+  std::set<caf::actor_id> callers; ///< They are monitored.
 };
 
 images_actor::behavior_type images(images_state::self_pointer self, std::shared_ptr<image_store> store,

@@ -2,6 +2,7 @@
 #include "actors/runtime/embedded/work_directory.hpp"
 #include "actors/runtime/images/image_store.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "net/curl/session.hpp"
 #include "policies/runtime/image.hpp"
 #include "storage/files/replace.hpp"
 #include <charconv>
@@ -66,13 +67,19 @@ void layer_store::hold::add(const std::string& layer) const {
   lock_layer(file_, layer, layer_byte::held, F_RDLCK, F_OFD_SETLKW);
 }
 
-error_or<> layer_store::keep(const hold& by, const std::string& diff_id,
-                             const std::function<error_or<block_source>()>& open) {
+error_or<> layer_store::keep(const hold& by, const std::string& diff_id, unpack_guard& guard,
+                             std::chrono::milliseconds wait_max, const std::function<error_or<block_source>()>& open) {
   auto name = name_of(diff_id);
   by.add(name);
   if (has(diff_id)) return {};
   auto unpacking = lock_file();
-  lock_layer(unpacking, name, layer_byte::unpacking, F_WRLCK, F_OFD_SETLKW);
+  // Nothing could interrupt a blocking call for the lock.
+  constexpr std::chrono::milliseconds lock_poll{20};
+  const net::curl::session_limits interruptible{.stop = guard.stop()};
+  for (auto left = wait_max; left.count() > 0 && !has(diff_id); left -= lock_poll) {
+    if (lock_layer(unpacking, name, layer_byte::unpacking, F_WRLCK, F_OFD_SETLK)) break;
+    if (!interruptible.sleep(lock_poll)) return failure(error_code::canceled, "context canceled");
+  }
   if (has(diff_id)) return {};
   auto source = open();
   if (!source) return tl::unexpected(source.error());
@@ -80,14 +87,16 @@ error_or<> layer_store::keep(const hold& by, const std::string& diff_id,
   auto fresh = work.path() + "/layer";
   if (auto made = files::make_directories(fresh); !made) return made;
   implied_directories implied;
-  if (auto done = unpack_layer(*source, diff_id, fresh, &implied); !done) return done;
+  if (auto done = unpack_layer(*source, diff_id, fresh, guard, &implied); !done) return done;
+  if (has(diff_id)) return {};
   if (auto done = record_implied(name, implied); !done) return done;
   // The layer must be whole on disk before it has its name: a name is trusted after a crash.
   net::process::fd directory(::open(fresh.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!directory || ::syncfs(directory.number()) != 0) return files::errno_failure("sync layer " + diff_id);
   // The image store syncs the new name before its index refers to it.
-  return storage::files::with_message(
+  const auto committed = storage::files::with_message(
       storage::files::commit(fresh, root() + "/" + name, storage::files::durability::process_crash));
+  return has(diff_id) ? error_or<>() : committed; // Another copy may have been faster.
 }
 
 void layer_store::sweep(const std::set<std::string>& names) {

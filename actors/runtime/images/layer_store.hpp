@@ -1,8 +1,10 @@
 #pragma once
 #include "actors/runtime/images/byte_blocks.hpp"
+#include "actors/runtime/images/unpack_guard.hpp"
 #include "net/process/fd.hpp"
 #include "net/process/user_namespace.hpp"
 #include "policies/text/error.hpp"
+#include <chrono>
 #include <functional>
 #include <set>
 #include <string>
@@ -39,8 +41,10 @@ public:
     net::process::fd file_;
   };
 
-  /// Unpacks a layer unless it is here. `open` is called only if it is wanted.
-  [[nodiscard]] error_or<> keep(const hold& by, const std::string& diff_id,
+  /// Unpacks a layer unless it is here. `open` is called only if it is wanted. If another pull or import is
+  /// unpacking the layer, this waits up to `wait_max` and then unpacks its own copy: the other source may be stalled.
+  [[nodiscard]] error_or<> keep(const hold& by, const std::string& diff_id, unpack_guard& guard,
+                                std::chrono::milliseconds wait_max,
                                 const std::function<error_or<block_source>()>& open);
   /// Removes all layers but those of these names, those in use and those held.
   void sweep(const std::set<std::string>& names);

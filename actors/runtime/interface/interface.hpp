@@ -37,39 +37,42 @@ using sandbox_service = caf::typed_actor<
 
 /// Containers in sandboxes.
 using container_service = caf::typed_actor<
-  /// Prepares a container; nothing runs yet. Fails with the text of a CreateContainerError.
-  caf::replies_to<create_atom, sandbox_id, shared<container_config>>::with<container_id>,
-  /// Starts it. On failure (RunContainerError) its status is exited with reason StartError and code 128.
-  caf::reacts_to<start_atom, container_id>,
-  /// Sends the stop signal, after so many seconds KILL; 0 kills at once. Answers when it is dead: allow for the grace
-  /// in the request's timeout. A second stop with a shorter grace shortens the first one.
-  caf::reacts_to<stop_atom, container_id, std::uint32_t>,
-  /// Removes an exited or created one; a running one is killed first. The log files stay. An unknown id is fine.
-  caf::reacts_to<remove_atom, container_id>,
-  caf::replies_to<status_atom, container_id>::with<shared<container_status>>,
-  /// Runs a command in it for at most so many milliseconds (0: no limit) and collects what it writes.
-  caf::replies_to<exec_atom, container_id, std::vector<std::string>, std::uint32_t>::with<exec_result>,
-  /// Closes the log file, renames it to "<log>.<UTC time>", goes on with a new one, keeps that many in all.
-  caf::reacts_to<rotate_atom, container_id, std::uint32_t>,
-  /// What running containers use, and pods as a whole; of these `resources` tells the CPU time alone.
-  caf::replies_to<stats_atom, detail>::with<shared<std::vector<container_usage>>>>;
+    /// Prepares a container; nothing runs yet. Fails with the text of a CreateContainerError.
+    caf::replies_to<create_atom, sandbox_id, shared<container_config>>::with<container_id>,
+    /// Starts it. On failure (RunContainerError) its status is exited with reason StartError and code 128.
+    caf::reacts_to<start_atom, container_id>,
+    /// Sends the stop signal, after so many seconds KILL; 0 kills at once. Answers when it is dead: allow for the grace
+    /// in the request's timeout. A second stop with a shorter grace shortens the first one.
+    caf::reacts_to<stop_atom, container_id, std::uint32_t>,
+    /// Removes an exited or created one; a running one is killed first. The log files stay. An unknown id is fine.
+    caf::reacts_to<remove_atom, container_id>,
+    caf::replies_to<status_atom, container_id>::with<shared<container_status>>,
+    /// Runs a command in it for at most so many milliseconds (0: no limit) and collects what it writes.
+    caf::replies_to<exec_atom, container_id, std::vector<std::string>, std::uint32_t>::with<exec_result>,
+    /// Kills the commands that the sender runs in it. Their requests still get a response.
+    caf::reacts_to<cancel_atom, container_id>,
+    /// Closes the log file, renames it to "<log>.<UTC time>", goes on with a new one, keeps that many in all.
+    caf::reacts_to<rotate_atom, container_id, std::uint32_t>,
+    /// What running containers use, and pods as a whole; of these `resources` tells the CPU time alone.
+    caf::replies_to<stats_atom, detail>::with<shared<std::vector<container_usage>>>>;
 
 using runtime_actor = sandbox_service::extend_with<container_service>;
 
 /// Images of a node. Names may be short ("busybox"): they are completed as docker does.
 using image_actor = caf::typed_actor<
-  /// Loads an OCI layout directory, an OCI archive or a docker-save archive on the node's disk; the names loaded.
-  caf::replies_to<load_atom, std::string>::with<std::vector<std::string>>,
-  caf::replies_to<list_atom>::with<shared<std::vector<image_info>>>,
-  /// Gets an image from its registry. The error's context is the text after `rpc error: ` of an ErrImagePull.
-  caf::replies_to<pull_atom, shared<pull_request>>::with<shared<image_info>>,
-  /// How far the pull of an image is, by the name in its request.
-  caf::replies_to<progress_atom, std::string>::with<pull_progress>,
-  /// The image of that name or id; a null handle if it is not here.
-  caf::replies_to<status_atom, std::string>::with<shared<image_info>>,
-  /// Removes a name, and the image with its last name; by id all names. An unknown one is fine.
-  caf::reacts_to<remove_atom, std::string>,
-  caf::replies_to<stats_atom>::with<disk_usage>>;
+    /// Loads an OCI layout directory, an OCI archive or a docker-save archive on the node's disk; the names loaded.
+    caf::replies_to<load_atom, std::string>::with<std::vector<std::string>>,
+    caf::replies_to<list_atom>::with<shared<std::vector<image_info>>>,
+    /// Gets an image from its registry. The error's context is the text after `rpc error: ` of an ErrImagePull.
+    caf::replies_to<pull_atom, shared<pull_request>>::with<shared<image_info>>,
+    /// Makes the sender's pull with this ID fail. The sender's exit cancels all of its pulls.
+    caf::reacts_to<cancel_atom, std::uint64_t>,
+    /// How far the pull of an image is, by the name in its request.
+    caf::replies_to<progress_atom, std::string>::with<pull_progress>,
+    /// The image of that name or id; a null handle if it is not here.
+    caf::replies_to<status_atom, std::string>::with<shared<image_info>>,
+    /// Removes a name, and the image with its last name; by id all names. An unknown one is fine.
+    caf::reacts_to<remove_atom, std::string>, caf::replies_to<stats_atom>::with<disk_usage>>;
 
 /// The node's end of a stream. See actors/framework/streams/interface.hpp.
 using stream_end_actor = caf::typed_actor<

@@ -118,6 +118,7 @@ struct credentials {
 struct pull_request {
   std::string image;                ///< as the pod wrote it
   std::vector<credentials> secrets; ///< tried in order, then without
+  std::uint64_t id = 0;             ///< The sender chooses it, and uses it to cancel the pull.
 };
 
 /// Of a pull under way, in bytes; zeros: not known.
@@ -208,7 +209,7 @@ TROUPE_INSPECT(session_request, x.what, x.sandbox, x.container, x.log_files)
 TROUPE_INSPECT(image_info, x.id, x.tags, x.digests, x.size_bytes, x.user, x.user_name, x.opened_by, x.pinned)
 TROUPE_INSPECT(pull_progress, x.done, x.total)
 TROUPE_INSPECT(credentials, x.user, x.password)
-TROUPE_INSPECT(pull_request, x.image, x.secrets)
+TROUPE_INSPECT(pull_request, x.image, x.secrets, x.id)
 TROUPE_INSPECT(disk_usage, x.path, x.used_bytes, x.used_inodes, x.capacity_bytes, x.available_bytes, x.capacity_inodes,
                x.available_inodes)
 TROUPE_INSPECT(condition, x.reason, x.message, x.fatal)

@@ -162,13 +162,22 @@ std::string present_text(std::string_view image) {
   return fmt::format("Container image \"{}\" already present on machine and can be accessed by the pod", image);
 }
 
-bool may_start_pull(const std::string& image, bool is_overdue, const std::vector<std::string>& running,
+bool may_start_pull(const pull_source& pull, bool is_overdue, const std::vector<pull_source>& running,
                     std::size_t limit) {
-  const auto registry_of = [](const std::string& name) {
-    const auto parsed = oci::parse_reference(name);
+  if (running.size() >= limit + (is_overdue ? extra_pulls_max : 0)) return false;
+  const auto full_name = [](const pull_source& each) {
+    const auto parsed = oci::parse_reference(each.image);
+    return parsed ? parsed->text() : each.image;
+  };
+  if (std::ranges::count(running, full_name(pull), full_name) > 0) return false;
+  if (running.size() < limit) return true;
+  const auto registry_of = [](const pull_source& each) {
+    const auto parsed = oci::parse_reference(each.image);
     return parsed ? parsed->domain : std::string();
   };
-  return running.size() < limit || (is_overdue && std::ranges::count(running, registry_of(image), registry_of) == 0);
+  const auto in_namespace = static_cast<std::size_t>(std::ranges::count(running, pull.ns, &pull_source::ns));
+  return in_namespace == 0 || (in_namespace < limit + extra_pulls_per_namespace_max &&
+                               std::ranges::count(running, registry_of(pull), registry_of) == 0);
 }
 
 } // namespace troupe::policies::node

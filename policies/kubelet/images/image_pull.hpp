@@ -45,11 +45,17 @@ enum class image_step : std::uint8_t { use, pull, never };
                                       std::uint64_t size_bytes);
 [[nodiscard]] std::string present_text(std::string_view image);
 
-/// A pull that has waited this long may exceed the limit of parallel pulls, if no other pull uses its registry.
-/// A registry that hangs could otherwise occupy all slots.
+/// A pull that has waited this long may exceed the limit of parallel pulls, if no other pull uses its registry or is
+/// for its namespace. One registry that hangs, or one tenant, could otherwise occupy all slots.
 inline constexpr std::chrono::seconds pull_queue_timeout{30};
-/// `running` lists the images that are being pulled.
-[[nodiscard]] bool may_start_pull(const std::string& image, bool is_overdue, const std::vector<std::string>& running,
+/// How far such pulls can exceed the limit, in total and for one namespace.
+inline constexpr std::size_t extra_pulls_max = 8, extra_pulls_per_namespace_max = 2;
+
+struct pull_source {
+  std::string image, ns;
+};
+/// Pulls of one image never run at the same time, because the runtime would queue them.
+[[nodiscard]] bool may_start_pull(const pull_source& pull, bool is_overdue, const std::vector<pull_source>& running,
                                   std::size_t limit);
 
 } // namespace troupe::policies::node

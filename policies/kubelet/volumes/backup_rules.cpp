@@ -98,6 +98,14 @@ std::uint64_t eviction_reserve_bytes(const std::vector<eviction_threshold>& thre
   return reserve;
 }
 
+std::uint64_t eviction_reserve_inodes(const std::vector<eviction_threshold>& thresholds,
+                                      const metrics::file_system& disk) {
+  std::uint64_t reserve = 0;
+  for (const auto& threshold : thresholds)
+    if (threshold.what == signal::inodes) reserve = std::max(reserve, threshold_with_margin(threshold, disk.inodes));
+  return reserve;
+}
+
 error_or<> check_eviction_reserve(const std::vector<eviction_threshold>& thresholds, const metrics::file_system& disk,
                                   std::uint64_t bytes) {
   const auto remaining = disk.available_bytes - std::min(disk.available_bytes, bytes);

@@ -29,6 +29,9 @@ struct pod_backup_rules {
 /// Returns the bytes that must stay free on the file system that eviction watches: the highest threshold plus a margin.
 [[nodiscard]] std::uint64_t eviction_reserve_bytes(const std::vector<eviction_threshold>& thresholds,
                                                    const metrics::file_system& disk);
+/// The same for inodes.
+[[nodiscard]] std::uint64_t eviction_reserve_inodes(const std::vector<eviction_threshold>& thresholds,
+                                                    const metrics::file_system& disk);
 
 /// Fails if that file system would be within the margin of a byte or inode threshold after `bytes` more are written.
 [[nodiscard]] error_or<> check_eviction_reserve(const std::vector<eviction_threshold>& thresholds,

@@ -149,6 +149,7 @@ fake_pods::behavior_type pods_behavior(stateful<fake_state, fake_pods::base>* se
         auto r = d->exec_results.find(command.front());
         return r == d->exec_results.end() ? runtime::exec_result{} : r->second;
       },
+      [](cancel_atom, const container_id&) {},
       [d](runtime::rotate_atom, const container_id& id, std::uint32_t keep) {
         d->log.push_back(fmt::format("rotate {} {}", id.value, keep));
       },
@@ -175,35 +176,39 @@ runtime::image_actor::behavior_type images_behavior(stateful<fake_state, runtime
     return i;
   };
   return {
-    [](load_atom, const std::string&) { return std::vector<std::string>{}; },
-    [d, info](list_atom) {
-      std::vector<runtime::image_info> all;
-      for (auto& i : d->images) all.push_back(info(i));
-      return share(std::move(all));
-    },
-    [self, d, info](runtime::pull_atom,
-                    const shared<runtime::pull_request>& r) -> caf::result<shared<runtime::image_info>> {
-      d->log.push_back("pull " + r->image);
-      if (auto e = d->pull_errors.find(r->image); e != d->pull_errors.end())
-        return make_error(errc::runtime_failed, e->second);
-      if (d->slow_pulls.contains(r->image)) 
-        return d->never.emplace_back(self->make_response_promise<shared<runtime::image_info>>());
-      auto out = info(r->image);
-      if (auto wanted = d->passwords.find(r->image); wanted != d->passwords.end()) {
-        while (++out.opened_by < static_cast<std::int32_t>(r->secrets.size()))
-          if (r->secrets[static_cast<std::size_t>(out.opened_by)].password == wanted->second) break;
-        if (out.opened_by == static_cast<std::int32_t>(r->secrets.size()))
-          return make_error(errc::runtime_failed, "pull access denied");
-      }
-      d->images.insert(r->image);
-      return share(std::move(out));
-    },
-    [d, info](status_atom, const std::string& image) {
-      return d->images.contains(image) ? share(info(image)) : shared<runtime::image_info>{};
-    },
-    [d](remove_atom, const std::string& image) { d->images.erase(image.substr(image.find(":") + 1)); },
-    [](stats_atom) { return runtime::disk_usage{}; },
-    [d](runtime::progress_atom, const std::string&) { return d->progress; },
+      [](load_atom, const std::string&) { return std::vector<std::string>{}; },
+      [d, info](list_atom) {
+        std::vector<runtime::image_info> all;
+        for (auto& i : d->images)
+          all.push_back(info(i));
+        return share(std::move(all));
+      },
+      [self, d, info](runtime::pull_atom,
+                      const shared<runtime::pull_request>& r) -> caf::result<shared<runtime::image_info>> {
+        d->log.push_back("pull " + r->image);
+        if (auto e = d->pull_errors.find(r->image); e != d->pull_errors.end())
+          return make_error(errc::runtime_failed, e->second);
+        if (d->slow_pulls.contains(r->image))
+          return d->open_pulls[r->id] = self->make_response_promise<shared<runtime::image_info>>();
+        auto out = info(r->image);
+        if (auto wanted = d->passwords.find(r->image); wanted != d->passwords.end()) {
+          while (++out.opened_by < static_cast<std::int32_t>(r->secrets.size()))
+            if (r->secrets[static_cast<std::size_t>(out.opened_by)].password == wanted->second) break;
+          if (out.opened_by == static_cast<std::int32_t>(r->secrets.size()))
+            return make_error(errc::runtime_failed, "pull access denied");
+        }
+        d->images.insert(r->image);
+        return share(std::move(out));
+      },
+      [d, info](status_atom, const std::string& image) {
+        return d->images.contains(image) ? share(info(image)) : shared<runtime::image_info>{};
+      },
+      [d](remove_atom, const std::string& image) { d->images.erase(image.substr(image.find(":") + 1)); },
+      [](stats_atom) { return runtime::disk_usage{}; },
+      [d](cancel_atom, std::uint64_t id) {
+        if (auto pull = d->open_pulls.extract(id)) pull.mapped().deliver(make_error(errc::runtime_failed, "canceled"));
+      },
+      [d](runtime::progress_atom, const std::string&) { return d->progress; },
   };
 }
 

@@ -20,11 +20,11 @@ struct fake_runtime {
   std::map<std::string, std::string> pull_errors; ///< by image; others are pulled
   std::map<std::string, std::string> passwords;   ///< by image: what its registry wants
   std::set<std::string> pinned_images;
-  std::set<std::string> slow_pulls;               ///< images whose pulls never end
-  std::vector<caf::typed_response_promise<shared<runtime::image_info>>> never;
-  runtime::pull_progress progress;                ///< of all pulls
-  bool lists = true;                                ///< false: it cannot tell yet what runs
-  std::string run_error, create_error, start_error; ///< texts of the next failures; taken when used
+  std::set<std::string> slow_pulls; ///< images whose pulls never end
+  std::map<std::uint64_t, caf::typed_response_promise<shared<runtime::image_info>>> open_pulls; ///< By ID
+  runtime::pull_progress progress;                                                              ///< of all pulls
+  bool lists = true;                                        ///< false: it cannot tell yet what runs
+  std::string run_error, create_error, start_error;         ///< texts of the next failures; taken when used
   std::map<std::string, runtime::exec_result> exec_results; ///< by first word of the command; others succeed
   std::set<std::string> stubborn;                 ///< containers that only die by KILL when their grace is over
   std::vector<std::string> log;                   ///< verbs in order: "run web", "create web/app/0", …

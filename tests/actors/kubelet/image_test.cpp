@@ -124,6 +124,55 @@ TEST_F(pod_image, a_long_pull_tells_how_far_it_is) {
   EXPECT_TRUE(saw_event(R"(Pulling: Pulling image "reg.test/app:1": 600.0 MB of 1.20 GB)"));
 }
 
+TEST_F(pod_image, a_pull_ends_with_its_last_pod) {
+  start();
+  rt.slow_pulls.insert("reg.test/slow:1");
+  for (const auto* name : {"a", "b"})
+    create_pod(with("reg.test/slow:1", "Always"), name);
+  delete_pod("a");
+  advance(1s);
+  EXPECT_EQ(rt.open_pulls.size(), 1U);
+  delete_pod("b");
+  advance(1s);
+  EXPECT_TRUE(rt.open_pulls.empty());
+  EXPECT_EQ(rt.count("pull"), 1);
+}
+
+TEST_F(pod_image, a_new_image_cancels_the_pull_of_the_old_one) {
+  start();
+  rt.slow_pulls.insert("reg.test/slow:1");
+  create_pod(with("reg.test/slow:1", "Always"));
+  change_pod("web", [](auto& body) { body["spec"].at("containers").at(0).at("image") = "reg.test/app:2"; });
+  advance(1s);
+  EXPECT_TRUE(rt.open_pulls.empty());
+  EXPECT_EQ(phase(), "Running");
+  EXPECT_FALSE(saw_event("Failed: Error: ErrImagePull"));
+}
+
+TEST_F(pod_image, a_pod_past_its_deadline_cancels_its_pull) {
+  start();
+  rt.slow_pulls.insert("reg.test/slow:1");
+  create_pod(R"({"activeDeadlineSeconds":5,"containers":[{"name":"app","image":"reg.test/slow:1"}]})");
+  EXPECT_EQ(rt.open_pulls.size(), 1U);
+  advance(7s);
+  EXPECT_TRUE(rt.open_pulls.empty());
+  EXPECT_EQ(phase(), "Failed");
+}
+
+TEST_F(pod_image, a_slow_pull_times_out_only_if_another_one_waits) {
+  config.pulls.pulls_max = 1;
+  config.pulls.pull_timeout = 10s;
+  start();
+  rt.slow_pulls.insert("reg.test/slow:1");
+  create_pod(with("reg.test/slow:1", "Always"), "slow");
+  advance(20s);
+  EXPECT_EQ(rt.open_pulls.size(), 1U);
+  EXPECT_EQ(rt.count("pull"), 1);
+  create_pod(with("reg.test/app:1", "Always"));
+  advance(1min);
+  EXPECT_EQ(phase(), "Running");
+}
+
 TEST_F(pod_image, images_that_are_volumes_are_pulled_and_mounted) {
   start();
   create_pod(R"({"volumes":[{"name":"m","image":{"reference":"reg.test/model:1","pullPolicy":"IfNotPresent"}},
@@ -186,7 +235,7 @@ TEST_P(broken_registry, affects_only_its_own_pods_which_recover_or_can_be_delete
   create_pod(with("healthy.test/app", "Always"));
   advance(31s);
   EXPECT_EQ(phase(), "Running");
-  EXPECT_LE(rt.never.size(), config.pulls.pulls_max);
+  EXPECT_LE(rt.open_pulls.size(), config.pulls.pulls_max);
   for (const auto* name : {"a", "f"}) {
     delete_pod(name);
     advance(1s);

@@ -85,7 +85,7 @@ struct fake_backend final : backend {
     for (auto& x : c) out.push_back({.id = x.status.id});
     return out;
   }
-  void exec(const container_record&, const std::vector<std::string>& command, std::uint32_t,
+  void exec(const container_record&, const std::vector<std::string>& command, std::uint32_t, std::stop_token,
             std::function<void(exec_result)> done) override {
     done({.exit_code = 5, .out = command.at(0)});
   }

@@ -200,10 +200,37 @@ TEST_F(image_pull_test, a_pull_ends_when_nobody_waits_for_it) {
   std::thread ender([&] {
     while (origin.count("/blobs/") == 0)
       std::this_thread::yield();
-    store->give_up();
+    progress->stop.request_stop();
   });
   EXPECT_NE(pull().find("context canceled"), std::string::npos);
   ender.join();
+}
+
+TEST_F(image_pull_test, a_compressed_layer_cannot_take_the_reserve) {
+  ASSERT_TRUE((image_reserve{.bytes = fs::space(dir).capacity}.save(dir / "images")));
+  const auto small = tar({{.path = "small"}}), large = tar({{.path = "large", .content = std::string(9 << 20, '\0')}});
+  origin.add_image("team/web", "1", {gzipped(small), gzipped(large)}, {small, large});
+  const auto error = pull();
+  EXPECT_NE(error.find("not enough disk space"), std::string::npos) << error;
+  EXPECT_TRUE(fs::is_empty(store->layer_root()) && fs::is_empty(dir / "images/tmp"));
+}
+
+TEST_F(image_pull_test, a_stalled_pull_does_not_block_a_shared_layer) {
+  const auto layer = tar({{.path = "shared"}});
+  const auto id = digest_of(layer), file = (dir / "layer").string();
+  ASSERT_TRUE(files::write(file, layer));
+  layer_store layers(dir / "images");
+  const layer_store::hold held(layers);
+  const auto open = [&] { return blocks_of_file(file, {}); };
+  unpack_guard guard(dir / "images"), canceled(dir / "images", progress->stop.get_token());
+  progress->stop.request_stop();
+  const auto stall = [&] {
+    EXPECT_FALSE(layers.keep(held, id, canceled, std::chrono::hours(1), open));
+    EXPECT_TRUE(layers.keep(held, id, guard, std::chrono::milliseconds(40), open));
+    return open();
+  };
+  EXPECT_TRUE(layers.keep(held, id, guard, std::chrono::hours(1), stall));
+  EXPECT_TRUE(fs::exists(layers.root() + "/" + layer_store::name_of(id) + "/shared"));
 }
 
 /// The number of the request, and its status. The requests are: challenge, token, manifest, configuration and layer.

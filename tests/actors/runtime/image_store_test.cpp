@@ -18,6 +18,7 @@ namespace fs = std::filesystem;
 struct image_store_test : testing::Test {
   fs::path dir = fs::temp_directory_path() / ("image-store-test-" + std::to_string(::getpid()));
   std::optional<image_store> store;
+  layer_limits limits;
   void SetUp() override {
     if (::geteuid() != 0) GTEST_SKIP() << "needs root: unpacks into a root directory of its own";
     fs::create_directories(dir / "target");
@@ -33,7 +34,8 @@ struct image_store_test : testing::Test {
   error_or<> unpack(const std::string& archive, const std::string& diff_id = {}, const std::string& digest = {}) {
     fs::remove_all(dir / "target");
     fs::create_directories(dir / "target");
-    return unpack_layer(blocks_of_file(write("layer", archive), digest).value(), diff_id, (dir / "target").string());
+    unpack_guard guard(dir / "images", {}, limits);
+    return unpack_layer(blocks_of_file(write("layer", archive), digest).value(), diff_id, dir / "target", guard);
   }
   std::string in_target(const std::string& name) {
     return files::read((dir / "target" / name).string()).value_or("missing");
@@ -307,6 +309,52 @@ TEST_F(image_store_test, unfinished_work_of_dead_processes_is_removed) {
   const work_directory in_use((dir / "images").string());
   store->clean();
   EXPECT_EQ(files::names((dir / "images/tmp").string()), std::vector{fs::path(in_use.path()).filename().string()});
+}
+
+TEST_F(image_store_test, a_layer_has_limits_for_its_size_and_its_files) {
+  limits = {.bytes = 1 << 20, .entries = 4};
+  const auto error_of = [&](const std::string& archive) {
+    const auto done = unpack(gzipped(archive));
+    return done ? "" : done.error().message();
+  };
+  EXPECT_EQ(error_of(tar({{.path = "a/b/c", .content = std::string(900'000, '\0')}})), "");
+  const std::string too_large = "the unpacked size exceeds the limit of 1 MiB";
+  EXPECT_EQ(error_of(tar({{.path = "a", .content = std::string(2 << 20, '\0')}})), too_large);
+  EXPECT_EQ(error_of(tar({{.path = "a"}}) + std::string(2 << 20, '\0')), too_large);
+  const std::string too_many = "the number of files exceeds the limit of 4";
+  EXPECT_EQ(error_of(tar({{.path = "a"}, {.path = "b"}, {.path = "c"}, {.path = "d"}, {.path = "e"}})), too_many);
+  EXPECT_EQ(error_of(tar({{.path = "a/b/c/d/e"}})), too_many);
+}
+
+TEST_F(image_store_test, the_list_of_implied_directories_is_bounded) {
+  std::string parent;
+  for (int i = 0; i < 14; ++i)
+    parent += std::string(250, 'a') + "/";
+  std::vector<entry> entries;
+  for (int i = 0; i < 16; ++i) {
+    auto path = parent + std::to_string(i);
+    for (int depth = 0; depth < 150; ++depth)
+      path += "/d";
+    entries.push_back({.path = path});
+    entries.push_back({.path = "b" + path.substr(1)});
+  }
+  const auto done = unpack(tar(entries));
+  ASSERT_FALSE(done);
+  EXPECT_EQ(done.error().code(), error_code::limit_exceeded);
+}
+
+TEST_F(image_store_test, an_import_leaves_the_reserve_free) {
+  ASSERT_TRUE((image_reserve{.bytes = fs::space(dir).capacity}.save(dir / "images")));
+  const auto small = tar({{.path = "small"}}), large = tar({{.path = "large", .content = std::string(9 << 20, '\0')}});
+  for (const auto& source : {layout({small, large}, "large:1"), write("large.tar.gz", gzipped(large))}) {
+    const auto loaded = store->load(source);
+    ASSERT_FALSE(loaded);
+    EXPECT_EQ(loaded.error().code(), error_code::no_space) << loaded.error().message();
+    EXPECT_TRUE(fs::is_empty(store->layer_root()) && fs::is_empty(dir / "images/tmp"));
+  }
+  write("images/tmp/1-1/left-by-a-killed-import", "");
+  EXPECT_TRUE(store->load(layout({small}, "small:1")));
+  EXPECT_TRUE(fs::is_empty(dir / "images/tmp"));
 }
 
 } // namespace

@@ -24,7 +24,8 @@ struct layer_stack_test : testing::Test {
   std::string add(const std::vector<entry>& entries) {
     const auto archive = tar(entries), id = net::registry::digest_of(archive);
     EXPECT_TRUE(files::write(dir / "layer", archive));
-    auto kept = store.keep(layer_store::hold(store), id, [&] { return blocks_of_file(dir / "layer", {}); });
+    unpack_guard guard(dir / "images");
+    auto kept = store.keep(layer_store::hold(store), id, guard, {}, [&] { return blocks_of_file(dir / "layer", {}); });
     EXPECT_TRUE(kept) << kept.error();
     return id;
   }

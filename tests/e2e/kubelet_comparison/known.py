@@ -67,6 +67,8 @@ KNOWN = [
         Accepted(f"{CONTAINER} pod cgroup {file}", UNLIMITED, ANY, given=f"{CONTAINER} cgroup {file}={UNLIMITED}")
         for file in ("cpu.cfs_quota_us", "cpu.max", "memory.limit_in_bytes", "memory.max")
     ),
+    # A fork bomb must leave process IDs for other pods.
+    Accepted(f"{CONTAINER} pod cgroup pids.max", ANY, UNLIMITED),
     # Troupe updates the status of a finished pod once more, and prepares more for a container that it cannot create.
     Accepted(r"status\..*observedGeneration", "2", "1", given=FINISHED),
     Accepted(r"status.conditions.(Containers)?Ready.reason", "PodFailed", "ContainersNotReady", given="status.phase=Failed"),

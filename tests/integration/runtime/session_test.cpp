@@ -74,6 +74,16 @@ TEST_F(session_test, abandoned_and_failed_commands_leave_no_open_files) {
   EXPECT_TRUE(eventually([&] { return files::names("/proc/self/fd").size() < before + rounds; }));
 }
 
+TEST_F(session_test, a_pod_cannot_take_all_process_ids) {
+  drop();
+  config.all_pods.pids_limit = 60;
+  spawn();
+  const auto limited = ask<shared<sandbox_status>>(runtime.pods, run_atom::value, share(pod("p2")));
+  ASSERT_TRUE(limited);
+  const auto id = start(limited->id, container("forks", {"sh", "-c", "for i in $(seq 40); do sleep 600 & done"}));
+  EXPECT_NE(wait_for_exit(id).exit_code, 0);
+}
+
 TEST_F(session_test, a_terminal_has_a_size_and_ends_with_its_shell) {
   auto id = sleeper();
   auto request = exec(id, {"sh"});
@@ -146,6 +156,17 @@ TEST_F(session_test, port_forward_reaches_a_server_in_the_pod_and_says_when_ther
   EXPECT_TRUE(eventually([&] { return (t = run(request, "ping\n")).out == "pong\n"; })) << t.status;
   request.what.port = 9;
   EXPECT_NE(run(request).status.find("connection refused"), std::string::npos);
+}
+
+TEST_F(session_test, unanswered_connections_do_not_delay_other_sessions) {
+  const container_id id{sleeper()};
+  session_request unanswered;
+  unanswered.what.what = kind::port_forward;
+  unanswered.what.container = "10.251.7.200"; // No pod on the test's bridge has this address.
+  unanswered.what.port = 80;
+  for (int i = 0; i < 100; ++i)
+    open(unanswered);
+  EXPECT_EQ(ask<exec_result>(runtime.pods, exec_atom::value, id, std::vector<std::string>{"echo"}, 0u).out, "\n");
 }
 
 TEST_F(session_test, long_logs_and_outputs_are_read_in_bounded_steps) {

@@ -7,6 +7,7 @@
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
 #include <gtest/gtest.h>
+#include <thread>
 #include <unistd.h>
 
 namespace troupe::net::cri {
@@ -48,6 +49,27 @@ TEST(cri_client, reaches_a_runtime_that_starts_later_and_tells_silence_from_a_re
     EXPECT_EQ(finished.wait_for(std::chrono::seconds(60)), std::future_status::ready);
   }
   server->Shutdown();
+  std::filesystem::remove(path);
+}
+
+TEST(cri_client, a_stop_request_cancels_a_pull_in_the_runtime) {
+  struct slow_images final : v1::ImageService::Service {
+    grpc::Status PullImage(grpc::ServerContext* call, const v1::PullImageRequest*, v1::PullImageResponse*) override {
+      stop.request_stop();
+      while (!call->IsCancelled())
+        std::this_thread::yield();
+      return grpc::Status::CANCELLED;
+    }
+    std::stop_source stop;
+  } service;
+  const auto path = std::filesystem::temp_directory_path() / ("troupe-cri-" + std::to_string(::getpid()) + ".sock");
+  grpc::ServerBuilder builder;
+  builder.AddListeningPort("unix://" + path.string(), grpc::InsecureServerCredentials()).RegisterService(&service);
+  const auto server = builder.BuildAndStart();
+  const auto pulled = client("unix://" + path.string()).call(v1::PullImageRequest{}, service.stop.get_token());
+  ASSERT_FALSE(pulled);
+  EXPECT_EQ(pulled.error().status, grpc::StatusCode::CANCELLED);
+  server->Shutdown(); // This waits for the handler.
   std::filesystem::remove(path);
 }
 

@@ -22,5 +22,15 @@ TEST(qos_limits, each_class_gets_the_requests_of_its_pods) {
   EXPECT_EQ(limits.at("/k/besteffort").cpu_shares, 2);
 }
 
+TEST(qos, pods_leave_process_ids_for_the_host_and_for_each_other) {
+  EXPECT_EQ(all_pods_pids_limit(4'194'304, 30'000), 27'000);
+  EXPECT_EQ(all_pods_pids_limit(4'000, 30'000), 3'000);
+  EXPECT_EQ(all_pods_pids_limit(0, 0), 0);
+  resources all_pods;
+  EXPECT_EQ(with_pids_limit({}, all_pods).pids_limit, 0);
+  all_pods.pids_limit = 3'000;
+  EXPECT_EQ(with_pids_limit({}, all_pods).pids_limit, 1'500);
+}
+
 } // namespace
 } // namespace troupe::policies::oci

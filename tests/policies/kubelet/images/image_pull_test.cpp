@@ -38,5 +38,23 @@ TEST(image_pull, texts) {
   EXPECT_EQ(pulling_text("a"), R"(Pulling image "a")");
 }
 
+TEST(image_pull, overdue_pulls_exceed_the_limit_only_within_bounds) {
+  std::vector<pull_source> running{{"slow.test/a", "tenant"}};
+  EXPECT_FALSE(may_start_pull({"slow.test/a:latest", "other"}, true, running, 2));
+  EXPECT_FALSE(may_start_pull({"slow.test/b", "other"}, false, running, 1));
+  EXPECT_FALSE(may_start_pull({"slow.test/b", "tenant"}, true, running, 1));
+  EXPECT_TRUE(may_start_pull({"slow.test/b", "other"}, true, running, 1));
+  const auto fill = [&](bool is_one_namespace) {
+    for (int i = 0; i < 20; ++i) {
+      const auto name = std::to_string(running.size());
+      const pull_source next{"r" + name + ".test/a", is_one_namespace ? "tenant" : name};
+      if (may_start_pull(next, true, running, 1)) running.push_back(next);
+    }
+    return running.size();
+  };
+  EXPECT_EQ(fill(true), 1 + extra_pulls_per_namespace_max);
+  EXPECT_EQ(fill(false), 1 + extra_pulls_max);
+}
+
 } // namespace
 } // namespace troupe::policies::node
