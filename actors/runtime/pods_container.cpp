@@ -209,9 +209,10 @@ caf::result<exec_result> pods_state::exec(const std::string& id, const std::vect
   if (found->second.record.status.state != container_state::running)
     return make_error(errc::invalid_argument, fmt::format("container \"{}\" is not running", id));
   if (command.empty()) return make_error(errc::invalid_argument, "no command specified");
+  const auto caller = caller_id(*self);
   auto answer = self->make_promise<exec_result>();
   auto ticket = ++tickets;
-  const auto& started = execs.emplace(ticket, running_command{answer, id, caller_id(*self)}).first->second;
+  const auto& started = execs.emplace(ticket, running_command{answer, id, caller}).first->second;
   machine->exec(found->second.record, command, limit_ms, started.stop.get_token(),
                 [ticket, owner = weak_handle<pods_actor>(self)](exec_result result) {
                   owner.notify(exec_done_atom::value, ticket, std::move(result));

@@ -15,7 +15,8 @@ OLD_PROXIES_MAX, EXEC_SESSIONS_MAX = 10, 64
 
 
 def balancer(port):
-    return service(f"port-{port}", "box", 40000 + port % 1000, type="LoadBalancer", externalTrafficPolicy="Local", healthCheckNodePort=port)
+    fields = {"type": "LoadBalancer", "externalTrafficPolicy": "Local", "healthCheckNodePort": port}
+    return service(f"port-{port}", "box", 40000 + port % 1000, **fields)
 
 
 def ports_of_the_node_stay_free(k, host):
@@ -49,7 +50,7 @@ def exec_sessions_are_bounded(k, host):
     command = k.command("exec", "box", "--", "sleep", "600")
     with contextlib.ExitStack() as clients:
         for _ in range(EXEC_SESSIONS_MAX):
-            clients.callback(clients.enter_context(subprocess.Popen(command)).kill)
+            clients.callback(clients.enter_context(subprocess.Popen(command, env=k.env, stdin=subprocess.DEVNULL)).kill)
         wait_for("the sessions", lambda: runtimes() == EXEC_SESSIONS_MAX)
         expect_in(f"the pod has reached its limit of {EXEC_SESSIONS_MAX} exec sessions", k.fails("exec", "box", "--", "true"))
     wait_for("the OCI runtimes to exit", lambda: runtimes() == 0, 20)
@@ -59,7 +60,7 @@ def exec_sessions_are_bounded(k, host):
 def test_tenants_cannot_exhaust_a_node(c):
     with Hosts(1) as hosts:
         fleet, host = Fleet(c, hosts, "embedded"), hosts[0]
-        fleet.up(host, "--service-node-port-range", "1-39999")
+        fleet.up(host, "--service-node-port-range", "1-39999", "--eviction-hard", "nodefs.available<1Mi")
         fleet.load_image(host)
         k = fleet.kubectl(host)
         k.apply(pod("box"))

@@ -103,7 +103,7 @@ def test_a_hanging_backup_holds_up_no_other_job(c):
         (first,) = shop.backups()
         shop.select()
         wait_for("a scheduled backup", lambda: shop.backups()[-1]["id"] != first["id"])
-        wait_for("the second hook", lambda: slow.hooks() == ["pre", "pre"])
+        wait_for("the second hook", lambda: expect_equal(slow.hooks(), ["pre", "pre"]) is None, 10)
 
         slow.k.run("delete", "pvc", "data", "--wait=false")
         expect_equal(manual.wait(30), 1)

@@ -118,13 +118,24 @@ void puller_state::abort(const std::string& key, const std::string& reason) {
   finish(key, {}, make_error(errc::runtime_failed, reason));
 }
 
-/// A large image on a slow network may take longer, as long as it delays no other pull.
+/// A large image on a slow network may take longer, as long as it delays no other pull. That needs a runtime that
+/// reports progress, which also fails a stalled download itself.
 void puller_state::check_deadline(const std::string& key, std::uint64_t id) {
+  const auto decide = [this, key, id](bool is_downloading) {
+    const auto found = running.find(key);
+    if (found == running.end() || found->second.id != id) return;
+    const auto is_delayed = [&](const auto& each) { return each.second.order->image != found->second.order->image; };
+    if (is_downloading && std::ranges::none_of(queue, is_delayed))
+      found->second.deadline->start(std::chrono::minutes(1));
+    else
+      abort(key, "the pull has timed out");
+  };
   const auto found = running.find(key);
-  if (found == running.end() || found->second.id != id) return;
-  const auto is_delayed = [&](const auto& each) { return each.second.order->image != found->second.order->image; };
-  if (std::ranges::none_of(queue, is_delayed)) return found->second.deadline->start(std::chrono::minutes(1));
-  abort(key, "the pull has timed out, and other pulls are waiting; see --max-parallel-image-pulls");
+  if (found == running.end()) return;
+  cri(file_timeout)
+      .pull_status(found->second.order->image)
+      .then([decide](const runtime::pull_progress& progress) { decide(progress.total > 0); },
+            [decide](caf::error&) { decide(false); });
 }
 
 void puller_state::mark_overdue(const shared<pull_order>& order) {
@@ -151,10 +162,8 @@ void puller_state::next() {
     auto& job = running.emplace(key, std::move(found->second)).first->second;
     queue.erase(found);
     job.id = ++last_pull;
-    // The check can destroy the timer, so it must not run inside the timer's callback.
-    job.deadline = std::make_unique<actor_timer>(self->core(), "pull_deadline", [this, key, id = job.id] {
-      self->defer("pull_deadline", [this, key, id] { check_deadline(key, id); });
-    });
+    job.deadline = std::make_unique<actor_timer>(self->core(), "pull_deadline",
+                                                 [this, key, id = job.id] { check_deadline(key, id); });
     job.deadline->start(config.pull_timeout);
     start_task(run(key));
   }

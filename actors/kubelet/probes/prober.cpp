@@ -74,10 +74,14 @@ struct socket_prober_state {
     caf::actor_id caller = 0;
   };
 
-  void start(const shared<network_check>& check, const promise& response) {
-    constexpr std::size_t open_max = 1'024;
+  caf::actor_id monitor_caller() {
     const auto caller = caller_id(*self);
     if (caller != 0 && callers.insert(caller).second) self->monitor(self->current_sender());
+    return caller;
+  }
+
+  void start(const shared<network_check>& check, const promise& response, caf::actor_id caller) {
+    constexpr std::size_t open_max = 1'024;
     auto plain = open.size() < open_max ? plain_check::start(check) : std::nullopt;
     if (!plain) return enqueue({check, ""}, response, caller);
     open_check started{std::move(*plain), response, tracing::current(), caller};
@@ -220,8 +224,9 @@ prober_actor::behavior_type socket_prober(socket_prober_state::self_pointer self
   });
   self->set_down_handler([&s](caf::down_msg& down) { s.cancel_checks_of(down.source.id()); });
   return {[self](http_atom, const shared<network_check>& check) -> caf::result<check_result> {
+    const auto caller = self->state.monitor_caller();
     const auto response = self->make_promise<check_result>();
-    self->state.start(check, response);
+    self->state.start(check, response, caller);
     return response;
   }};
 }

@@ -162,6 +162,7 @@ TEST_F(pod_image, a_pod_past_its_deadline_cancels_its_pull) {
 TEST_F(pod_image, a_slow_pull_times_out_only_if_another_one_waits) {
   config.pulls.pulls_max = 1;
   config.pulls.pull_timeout = 10s;
+  rt.progress = {1, 2};
   start();
   rt.slow_pulls.insert("reg.test/slow:1");
   create_pod(with("reg.test/slow:1", "Always"), "slow");

@@ -66,10 +66,10 @@ TEST(admission, host_ports_cannot_take_the_ports_of_the_node) {
   EXPECT_NE(error(R"({"hostPort":8472,"protocol":"UDP"})"), "");
   EXPECT_EQ(error(R"({"hostPort":6443,"protocol":"UDP"},{"hostPort":8472},{"containerPort":6443})"), "");
   std::string many = R"({"hostPort":1})";
-  for (int port = 2; port <= 1000; ++port)
+  for (int port = 102; port <= 1100; ++port)
     many += fmt::format(R"(,{{"hostPort":{}}})", port);
   EXPECT_EQ(error(many), "");
-  EXPECT_EQ(error(many + R"(,{"hostPort":1001})"),
+  EXPECT_EQ(error(many + R"(,{"hostPort":1101})"),
             "the pod has 1001 host ports, and the limit is 1000; use hostNetwork instead");
 }
 
