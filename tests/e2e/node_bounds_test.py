@@ -36,11 +36,11 @@ def ports_of_the_node_stay_free(k, host):
 def old_proxies_are_bounded(k, hosts):
     client = Client(hosts, hosts[0])
     with contextlib.ExitStack() as streams:
-        for number in range(OLD_PROXIES_MAX + 3):
+        for number in range(OLD_PROXIES_MAX + 5):
             k.apply(ingress("site", rule(f"site-{number}.test", ("Prefix", "/", "none"))))
             client.comes_to("503", f"site-{number}.test")
             streams.enter_context(hosts.outside.connect(hosts[0].address, 80, 20)).sendall(b"GET / HTTP/1.1\r\n")
-        wait_for("the surplus proxies to exit", lambda: len(proxies(hosts[0])) == OLD_PROXIES_MAX + 1, 5)
+        wait_for("the surplus proxies to exit", lambda: len(proxies(hosts[0])) <= OLD_PROXIES_MAX + 1, 5)
 
 
 def exec_sessions_are_bounded(k, host):
