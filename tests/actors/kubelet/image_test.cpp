@@ -244,7 +244,7 @@ TEST_P(broken_registry, affects_only_its_own_pods_which_recover_or_can_be_delete
   }
   rt.pull_errors.clear();
   rt.slow_pulls.clear();
-  advance(1min);
+  advance(90s); // The pull of e got the slot of a, and needs a timeout and a backoff.
   for (const auto* name : {"b", "c", "d", "e"})
     EXPECT_EQ(phase(name), "Running") << name;
   EXPECT_FALSE(rt.images.contains("broken.test/f"));
