@@ -45,7 +45,7 @@ std::optional<std::uint64_t> parse_flag_integer(const std::string& input) {
 
 CLI::Option* accept_integer_syntax(CLI::Option& option) {
   return option.transform([](const std::string& input) {
-    const auto number = input.starts_with('0') ? parse_flag_integer(input) : std::nullopt;
+    const auto number = input.starts_with("0x") || input.starts_with("0X") ? parse_flag_integer(input) : std::nullopt;
     return number ? std::to_string(*number) : input;
   });
 }

@@ -16,7 +16,7 @@ namespace troupe::tools {
 /// The exit status for an invalid value. Scripts may depend on it, so each flag keeps that of its first release.
 enum class invalid_status : std::uint8_t { failure = 1, unable = 2, validation = 105 };
 
-/// Reads a number with a leading zero as octal, like every other integer flag.
+/// Accepts hexadecimal numbers, as release 0.2 did. `010` stays ten, as in release 0.3.
 CLI::Option* accept_integer_syntax(CLI::Option& option);
 /// Reads a negative or oversized integer as `unlimited`. Release 0.2 accepted them for flags without a range.
 CLI::Option* accept_unlimited(CLI::Option& option, const units::rule& valid, const std::string& unlimited);
