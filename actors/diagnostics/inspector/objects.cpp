@@ -1,7 +1,6 @@
 #include "actors/diagnostics/inspector/caller_access.hpp"
 #include "actors/diagnostics/inspector/caller_reads.hpp"
 #include "actors/diagnostics/inspector/http.hpp"
-#include "actors/diagnostics/inspector/caller_reads.hpp"
 #include "policies/diagnostics/inspector/follow.hpp"
 #include "policies/diagnostics/why/diagnosis.hpp"
 #include "policies/diagnostics/why/gather.hpp"
