@@ -45,7 +45,6 @@ struct capacity_config {
   /// If it is null, the disk does not limit the storage quota.
   std::shared_ptr<const store_space> store{};
 };
-};
 
 /// Sets the limit and the initial pause. Call it before any component sizes its buffers.
 void initialize_budget(memory_budget& budget, const capacity_options& options, capacity_probe& probe);
