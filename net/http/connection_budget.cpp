@@ -1,6 +1,6 @@
 #include "net/http/connection_budget.hpp"
 #include "net/http/connection.hpp"
-#include "policies/framework/capacity/connection_eviction.hpp"
+#include "net/http/connection_eviction.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 
@@ -29,7 +29,7 @@ void connection_budget::evict() {
   is_eviction_scheduled_ = false;
   const std::scoped_lock lock(mutex_);
   std::vector<entry*> candidates;
-  std::vector<policies::capacity::open_connection> open;
+  std::vector<open_connection> open;
   std::size_t bytes = 0;
   for (auto& each : entries_) {
     if (each.is_evicted) continue;
@@ -39,8 +39,7 @@ void connection_budget::evict() {
   }
   if (bytes <= bytes_max_ && open.size() < count_max_) return;
   // Freeing an eighth at once spreads the cost of the choice over many connections.
-  const auto chosen =
-      policies::capacity::connections_to_close(open, bytes_max_ - (bytes_max_ / 8), count_max_ - 1 - (count_max_ / 8));
+  const auto chosen = connections_to_close(open, bytes_max_ - (bytes_max_ / 8), count_max_ - 1 - (count_max_ / 8));
   for (const auto index : chosen) {
     candidates[index]->is_evicted = true;
     candidates[index]->io->post([link = candidates[index]->link] {

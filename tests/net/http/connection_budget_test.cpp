@@ -63,7 +63,7 @@ TEST(connection_budget, open_requests_and_unread_responses_count) {
 }
 
 TEST(connection_budget, a_response_that_was_read_no_longer_counts_and_may_be_larger_than_the_budget) {
-  const loopback world(respond_with_size, true, small_connection_budget());
+  loopback world(respond_with_size, true, small_connection_budget());
   h2_peer multiplexed(world.server->port());
   const auto client = world.client(1);
   for (int i = 0; i < 8; ++i) {

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::policies::capacity {
+namespace troupe::net::http {
 
 struct open_connection {
   std::string address;
@@ -20,4 +20,4 @@ struct open_connection {
 [[nodiscard]] std::vector<std::size_t> connections_to_close(const std::vector<open_connection>& connections,
                                                             std::size_t bytes_max, std::size_t count_max);
 
-} // namespace troupe::policies::capacity
+} // namespace troupe::net::http

@@ -1,10 +1,10 @@
-#include "policies/framework/capacity/connection_eviction.hpp"
+#include "net/http/connection_eviction.hpp"
 #include <algorithm>
 #include <map>
 #include <numeric>
 #include <string_view>
 
-namespace troupe::policies::capacity {
+namespace troupe::net::http {
 
 std::vector<std::size_t> connections_to_close(const std::vector<open_connection>& connections, std::size_t bytes_max,
                                               std::size_t count_max) {
@@ -31,4 +31,4 @@ std::vector<std::size_t> connections_to_close(const std::vector<open_connection>
   return {order.rbegin(), order.rend() - static_cast<std::ptrdiff_t>(kept)};
 }
 
-} // namespace troupe::policies::capacity
+} // namespace troupe::net::http

@@ -1,7 +1,7 @@
-#include "policies/framework/capacity/connection_eviction.hpp"
+#include "net/http/connection_eviction.hpp"
 #include <gmock/gmock.h>
 
-namespace troupe::policies::capacity {
+namespace troupe::net::http {
 namespace {
 
 using ::testing::ElementsAre;
@@ -45,4 +45,4 @@ TEST(connection_eviction, a_new_handshake_outlasts_a_flood_from_its_own_address)
 }
 
 } // namespace
-} // namespace troupe::policies::capacity
+} // namespace troupe::net::http
