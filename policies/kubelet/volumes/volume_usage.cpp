@@ -62,10 +62,20 @@ without_redundant_mounts(const std::vector<oci::mount_point>& mounts,
   return out;
 }
 
-std::vector<nested_mount> nested_mounts(const std::vector<planned_mount>& mounts) {
+namespace {
+
+/// Returns where a path leads in an image that has the links of the Filesystem Hierarchy Standard.
+std::string through_standard_links(const std::string& path) {
+  if (path.starts_with("var/run/")) return "run/" + path.substr(std::string_view("var/run/").size());
+  return path.starts_with("var/lock/") ? "run/" + path.substr(std::string_view("var/").size()) : path;
+}
+
+std::vector<nested_mount> directly_nested(const std::vector<planned_mount>& mounts, bool follows_links) {
   std::map<std::string, std::size_t> by_path;
-  for (std::size_t i = 0; i < mounts.size(); ++i)
-    by_path[clean_path(mounts[i].mount.container_path) + "/"] = i;
+  for (std::size_t i = 0; i < mounts.size(); ++i) {
+    const auto path = clean_path(mounts[i].mount.container_path) + "/";
+    by_path[follows_links ? through_standard_links(path) : path] = i;
+  }
   std::vector<nested_mount> out;
   std::vector<std::pair<std::string_view, std::size_t>> enclosing;
   for (const auto& [path, index] : by_path) {
@@ -75,6 +85,15 @@ std::vector<nested_mount> nested_mounts(const std::vector<planned_mount>& mounts
       out.push_back({enclosing.back().second, index, clean_path(path.substr(enclosing.back().first.size()))});
     enclosing.emplace_back(path, index);
   }
+  return out;
+}
+
+} // namespace
+
+std::vector<nested_mount> nested_mounts(const std::vector<planned_mount>& mounts) {
+  auto out = directly_nested(mounts, false);
+  for (auto& each : directly_nested(mounts, true))
+    if (std::ranges::find(out, each) == out.end()) out.push_back(std::move(each));
   return out;
 }
 

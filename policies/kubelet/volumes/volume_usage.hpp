@@ -26,7 +26,8 @@ struct nested_mount {
   bool operator==(const nested_mount&) const = default;
 };
 /// Returns the mounts directly inside a ConfigMap, Secret, projected or downward API volume. Such a volume is read-only
-/// for the runtime, so the kubelet has to create the mount points.
+/// for the runtime, so the kubelet has to create the mount points. It cannot see the image, so this includes the mounts
+/// that are nested if /var/run and /var/lock are the usual links into /run.
 [[nodiscard]] std::vector<nested_mount> nested_mounts(const std::vector<planned_mount>& mounts);
 
 } // namespace troupe::policies::node

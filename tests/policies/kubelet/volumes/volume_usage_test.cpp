@@ -24,6 +24,15 @@ TEST(volume_usage, a_mount_point_belongs_to_the_innermost_enclosing_volume) {
   EXPECT_EQ(nested_mounts(mounts), (std::vector<nested_mount>{{0, 2, "a/b"}, {0, 5, "z"}}));
 }
 
+TEST(volume_usage, mounts_can_be_nested_through_the_link_var_run) {
+  std::vector<planned_mount> mounts;
+  for (const auto* path :
+       {"/run/secrets", "/var/run/secrets/kubernetes.io/token", "/var/run/app", "/run/app/a", "/var/runs"})
+    mounts.emplace_back().mount.container_path = path;
+  mounts[0].has_content = mounts[2].has_content = true;
+  EXPECT_EQ(nested_mounts(mounts), (std::vector<nested_mount>{{2, 3, "a"}, {0, 1, "kubernetes.io/token"}}));
+}
+
 TEST(volume_usage, a_mount_that_a_bidirectional_mount_already_shows_is_dropped) {
   constexpr auto both = oci::propagation::bidirectional;
   const std::vector<oci::mount_point> mounts{{"/k", "/c/", false, both}, {"/k/pods", "/c/pods", false, both},
