@@ -7,6 +7,7 @@
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/volume/ephemeral_claims.hpp"
 #include "policies/controller_manager/volume/local_class.hpp"
+#include "policies/controller_manager/volume/local_path_provisioner.hpp"
 #include "policies/controller_manager/volume/persistent_volume.hpp"
 #include "policies/controller_manager/volume/storage_protection.hpp"
 #include "policies/controller_manager/volume/volume_attachment.hpp"
@@ -60,6 +61,18 @@ void node_changed(const informer::change& c, const tables& view, const enqueue& 
     if (volumes::is_moving(*volume) || (volumes::is_local(*volume) && volumes::node_of(*volume) == name &&
                                         corev1::persistent_volume(*volume).status().phase() != "Bound"))
       add(volume->key());
+}
+
+const api::group_resource provisioner_deployments{"apps", "deployments"},
+    provisioner_bindings{"rbac.authorization.k8s.io", "clusterrolebindings"};
+
+/// Troupe takes over the waiting claims when Rancher's provisioner is removed.
+void provisioner_changed(const api::group_resource& type, const informer::change& c, const tables& view,
+                         const enqueue& add) {
+  if (!c.before || (type == provisioner_deployments && !controllers::runs_local_path_provisioner(*c.before))) return;
+  for (const auto& each : view.of(volumes::classes_type))
+    if (storagev1::storage_class(*each).provisioner() == volumes::local_path_provisioner)
+      enqueue_waiting_claims(view, each->name(), add);
 }
 
 void add_volume_of(const tables& view, const api::object_key& claim, const enqueue& add) {
@@ -152,18 +165,24 @@ binding local_class(bool local_storage) {
 
 binding persistent_volumes(bool local_storage) {
   return {.name = "persistentvolume",
-          .types = {volumes::claims_type, volumes::volumes_type, volumes::classes_type, nodes},
+          .types = {volumes::claims_type, volumes::volumes_type, volumes::classes_type, nodes, provisioner_deployments,
+                    provisioner_bindings},
           .keys =
               [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
                 if (type == volumes::claims_type) return claim_changed(c, view, add);
                 if (type == volumes::volumes_type) return volume_changed(c, view, add);
                 if (type == nodes) return node_changed(c, view, add);
+                if (type != volumes::classes_type) return provisioner_changed(type, c, view, add);
                 enqueue_waiting_claims(view, (c.after ? c.after : c.before)->name(), add);
               },
           .plan =
               [local_storage](const tables& view, const api::object_key& key, api::time_point now) {
                 controllers::storage_view v{view.of(volumes::claims_type), view.of(volumes::volumes_type),
                                             view.of(volumes::classes_type), view.of(nodes), local_storage};
+                v.has_local_path_provisioner = [&view] {
+                  return controllers::has_local_path_provisioner(view.of(provisioner_deployments),
+                                                                 view.of(provisioner_bindings));
+                };
                 if (const auto volume = v.volumes.find(key); volume && volumes::is_moving(*volume))
                   return controllers::plan_volume_move(v, volume, now);
                 return key.ns.empty() ? controllers::plan_persistent_volume(v, key)

@@ -152,7 +152,7 @@ task<bool> volume_restorer::can_reuse_former_volume(const index_record& saved) c
 task<api::object_ptr> volume_restorer::find_class(std::string name) const {
   api::object_ptr type;
   if (!name.empty()) type = co_await operation.find(classes_path, "", name);
-  if (!type || storagev1::storage_class(*type).provisioner() != policies::volumes::local_provisioner)
+  if (!type || !policies::volumes::can_have_local_volumes(*type))
     throw command_error(
         fmt::format("\"{}\" is not a StorageClass of local volumes; create the PVC with one first", name));
   co_return type;

@@ -60,16 +60,10 @@ candidate candidate_of(const json::value& object) {
     remarks.emplace_back("each namespace gets a new default ServiceAccount: add the imagePullSecrets to it afterwards");
   if (what.type.kind == "PersistentVolume" && !k3s::directory_of(seen).empty())
     remarks.push_back(fmt::format("pods use {} in place; it is not copied", k3s::directory_of(seen)));
-  if (what.type.kind == "StorageClass" && seen["provisioner"] == k3s::local_path_provisioner)
-    remarks.push_back(
-        fmt::format("new PVCs need that provisioner; Troupe's is {}", policies::volumes::local_provisioner));
   if (seen["type"] == "helm.sh/release.v1" && seen["metadata.labels.status"].text().starts_with("pending-"))
     remarks.emplace_back("Helm had not finished this revision; run 'helm rollback' before the next upgrade");
   if (what.type.kind == "HelmChartConfig" && what.name == "traefik")
     remarks.emplace_back("it has no effect unless you install Traefik with a HelmChart of this name");
-  if (what.type.kind == "NetworkPolicy" &&
-      (has(seen["spec.ingress"].text(), "traefik") || has(seen["spec.ingress"].text(), "kube-system")))
-    remarks.emplace_back("no selector matches the built-in ingress proxy; to allow it, add an ipBlock for the nodes");
   if (what.type.kind == "HelmChart" && has(seen["spec.chart"].text(), "%{KUBERNETES_API}%"))
     remarks.emplace_back("the API server serves no charts; put the archive in spec.chartContent");
   if (const auto component = replaced_component(seen); !component.empty())

@@ -59,7 +59,7 @@ void require_unused(session& s, const item& claim) {
 std::string handle_of_copy(const std::string& name, view present, view storage_class) {
   if (present["spec.csi.driver"] == policies::volumes::local_provisioner)
     return present["spec.csi.volumeHandle"].text();
-  if (storage_class["provisioner"] != policies::volumes::local_provisioner) return name;
+  if (!storage_class || !policies::volumes::can_have_local_volumes(storage_class.value().as_object())) return name;
   return policies::volumes::handle_in_class(storage_class.value().as_object(), name);
 }
 

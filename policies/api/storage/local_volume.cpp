@@ -35,9 +35,17 @@ void block_scheduling(api::json::object& volume, bool blocked) {
 
 } // namespace
 
+bool can_have_local_volumes(storagev1::storage_class type) {
+  return type.provisioner() == local_provisioner || type.provisioner() == local_path_provisioner;
+}
+
+std::string_view directory_parameter(storagev1::storage_class type) {
+  return type.provisioner() == local_path_provisioner ? "nodePath" : "directory";
+}
+
 std::string handle_in_class(storagev1::storage_class type, const std::string& name) {
-  if (!type.parameters().contains("directory")) return name;
-  auto directory = type.parameters()["directory"];
+  if (!type.parameters().contains(directory_parameter(type))) return name;
+  auto directory = type.parameters()[directory_parameter(type)];
   while (directory.ends_with('/'))
     directory.remove_suffix(1);
   return fmt::format("{}{}/{}", directory, class_subdirectory, name);
@@ -45,7 +53,8 @@ std::string handle_in_class(storagev1::storage_class type, const std::string& na
 
 error_or<> check_class_parameters(storagev1::storage_class type) {
   if (volume_handle::parse(handle_in_class(type, "name"))) return {};
-  return failure(R"(the parameter "directory" must be an absolute path other than "/", without "." or "..")");
+  return failure(fmt::format(R"(the parameter "{}" must be an absolute path other than "/", without "." or "..")",
+                             directory_parameter(type)));
 }
 
 bool is_outside_class_directory(const api::object& volume, storagev1::storage_class type) {

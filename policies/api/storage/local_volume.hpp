@@ -15,6 +15,9 @@ inline constexpr std::string_view directory_finalizer = "external-provisioner.vo
 /// Marks a volume whose directory `troupe import` provides. The value identifies the state of the copied source.
 inline constexpr std::string_view source_version_annotation = "local.troupe.dev/imported-version";
 
+[[nodiscard]] bool can_have_local_volumes(storagev1::storage_class type);
+/// Returns the name of the parameter that selects the class's directory on the nodes.
+[[nodiscard]] std::string_view directory_parameter(storagev1::storage_class type);
 [[nodiscard]] std::string handle_in_class(storagev1::storage_class type, const std::string& name);
 [[nodiscard]] error_or<> check_class_parameters(storagev1::storage_class type);
 /// Older releases ignore the parameter "directory" when they provision a volume.

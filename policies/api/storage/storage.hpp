@@ -25,7 +25,9 @@ inline constexpr std::string_view bind_completed = "pv.kubernetes.io/bind-comple
 
 /// The provisioner of directories on nodes, which is also the driver that its volumes name.
 inline constexpr std::string_view local_provisioner = "local.troupe.dev";
-/// Attribute of its volumes: the node whose directory it is.
+/// The provisioner of k3s and kind. Troupe serves its StorageClasses with local volumes unless it is installed.
+inline constexpr std::string_view local_path_provisioner = "rancher.io/local-path";
+/// Attribute of a local volume: the node whose directory it is.
 inline constexpr std::string_view node_attribute = "local.troupe.dev/node";
 
 /// An annotation; empty if there is none.

@@ -7,7 +7,7 @@ namespace troupe::policies::k3s {
 
 bool is_local_path_volume(view object) {
   return object["kind"] == "PersistentVolume" &&
-         object["metadata.annotations"].member(volumes::provisioned_by) == local_path_provisioner;
+         object["metadata.annotations"].member(volumes::provisioned_by) == volumes::local_path_provisioner;
 }
 
 bool has_lasting_data(view object) {
@@ -18,8 +18,8 @@ bool has_lasting_data(view object) {
 bool is_local_path_claim(view object) {
   const auto annotations = object["metadata.annotations"];
   return has_lasting_data(object) &&
-         (annotations.member("volume.kubernetes.io/storage-provisioner") == local_path_provisioner ||
-          annotations.member("volume.beta.kubernetes.io/storage-provisioner") == local_path_provisioner);
+         (annotations.member("volume.kubernetes.io/storage-provisioner") == volumes::local_path_provisioner ||
+          annotations.member("volume.beta.kubernetes.io/storage-provisioner") == volumes::local_path_provisioner);
 }
 
 std::string directory_of(view volume) { return volume["spec.local.path"].text(volume["spec.hostPath.path"].text()); }

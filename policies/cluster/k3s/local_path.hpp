@@ -4,8 +4,6 @@
 /// The volumes of Rancher's local-path provisioner.
 namespace troupe::policies::k3s {
 
-inline constexpr std::string_view local_path_provisioner = "rancher.io/local-path";
-
 [[nodiscard]] bool is_local_path_volume(view object);
 /// Whether this is a PVC whose data should move with it. A pod's ephemeral volume does not.
 [[nodiscard]] bool has_lasting_data(view object);

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/object_table.hpp"
 #include "policies/framework/controller/plan.hpp"
+#include <functional>
 
 /// The persistent volume controller: claims get volumes, and volumes follow their claims.
 namespace troupe::policies::controllers {
@@ -8,6 +9,8 @@ namespace troupe::policies::controllers {
 struct storage_view {
   const api::object_table &claims, &volumes, &classes, &nodes;
   bool local_storage = true; ///< If false, no new volumes are provisioned on nodes.
+  /// Whether Rancher's local-path provisioner is installed. It is only called for a claim of that provisioner.
+  std::function<bool()> has_local_path_provisioner = [] { return false; };
 };
 
 /// What is to be done for a claim: finds or makes its volume, binds both, and says how it stands. Events:

@@ -246,7 +246,9 @@ void provision(plan& out, const storage_view& view, const api::object_ptr& claim
       edit_metadata(body).set_in_annotations(name, provisioner);
     return out.then(update(volumes::claims_type, std::move(body)));
   }
-  if (provisioner != volumes::local_provisioner) {
+  const bool replaces_local_path =
+      provisioner == volumes::local_path_provisioner && view.local_storage && !view.has_local_path_provisioner();
+  if (provisioner != volumes::local_provisioner && !replaces_local_path) {
     out.events.push_back(
         {claim, false, "ExternalProvisioning",
          fmt::format("Waiting for a volume to be created either by the external provisioner '{}' or manually by the "
@@ -265,12 +267,13 @@ void provision(plan& out, const storage_view& view, const api::object_ptr& claim
   if (chosen.empty()) return refuse("no node was specified; the class needs volumeBindingMode WaitForFirstConsumer");
   auto node = view.nodes.find({"", chosen});
   if (!is_node_ready(node)) return forget_node(out, *claim);
+  const auto directory = volumes::directory_parameter(*type);
   // Earlier releases accept any parameter, so this is no error.
   if (const auto parameters = storagev1::storage_class(*type).parameters();
-      parameters.size() > (parameters.contains("directory") ? 1U : 0U))
+      parameters.size() > (parameters.contains(directory) ? 1U : 0U))
     out.events.push_back(
         {claim, true, "UnknownParameter",
-         fmt::format(R"(StorageClass "{}" has parameters other than "directory"; they are ignored)", class_name)});
+         fmt::format(R"(StorageClass "{}" has parameters other than "{}"; they are ignored)", class_name, directory)});
   out.then(create(volumes_type, volumes::directory_volume(*claim, *type, *node, free_name(*claim, view.volumes))));
   out.reason = fmt::format("provisions a volume on {}", chosen);
 }

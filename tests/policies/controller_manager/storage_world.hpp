@@ -31,7 +31,12 @@ struct storage_world : world {
     }
     FAIL() << "it never comes to rest";
   }
-  storage_view view() { return {table(claims_type), table(volumes_type), table(classes_type), table(nodes_type)}; }
+  bool has_local_path_provisioner = false;
+  storage_view view() {
+    storage_view out{table(claims_type), table(volumes_type), table(classes_type), table(nodes_type)};
+    out.has_local_path_provisioner = [this] { return has_local_path_provisioner; };
+    return out;
+  }
   void claim(std::string_view name, std::string_view size, std::string_view rest = "") {
     put(claims_type, document(fmt::format("{{'metadata':{{'name':'{}','namespace':'n'}},'spec':{{'accessModes':["
                                           "'ReadWriteOnce'],'resources':{{'requests':{{'storage':'{}'}}}}{}}}}}",
