@@ -172,6 +172,31 @@ std::string rewrite_lines(const model::rewrite_rule& rule) {
          std::string(dot_segment_rule);
 }
 
+/// Like nginx, the rules match the decoded path with merged slashes.
+std::string path_rule_lines(const std::vector<model::path_rule>& rules) {
+  if (rules.empty()) return {};
+  constexpr std::string_view decode = "  http-request set-var(txn.rule_path) path,url_dec,regsub(/+,/,g)";
+  auto out = fmt::format("{} unless {{ path -m sub %00 }}\n"
+                         "  http-request deny deny_status 400 unless {{ var(txn.rule_path) -m found }}\n",
+                         decode);
+  for (const auto& rule : rules) {
+    // The double negation turns an expression that exceeds its limit into a match, so that no denial is skipped.
+    const auto matches = fmt::format(" if !{{ var(txn.rule_path) -m reg {} }}",
+                                     escaped_word("(*LIMIT_MATCH=100000)^(?!(?s:.*?)(?:" + rule.pattern + "))"));
+    if (rule.target.empty()) {
+      out += fmt::format("  http-request return status {}{}\n", rule.status, matches);
+    } else if (rule.status != 0) {
+      out += redirect_line(rule.status, rule.target, matches);
+    } else {
+      const auto& uri = rule.target.front().text;
+      out += fmt::format("  http-request set-pathq {0}{1}\n"
+                         "  http-request set-pathq {0}{2}%[var(txn.query)]{1} {{ var(txn.query) -m len gt 0 }}\n{3}\n",
+                         verbatim(uri), matches, uri.find('?') == uri.npos ? '?' : '&', decode);
+    }
+  }
+  return out;
+}
+
 std::string affinity_lines(const std::string& name, const model::route_options& from) {
   if (!from.affinity || !model::is_field_name(from.affinity->name)) return {};
   // The key is the same on all nodes, so each of them understands the cookies of the others.
@@ -343,6 +368,7 @@ std::string options_writer::backend_lines(const std::string& name, const model::
            " unless { var(txn.proto) -m str https }\n";
   if (from.client) out += client_lines(*from.client);
   if (from.redirect_status != 0) out += redirect_line(from.redirect_status, from.redirect);
+  out += path_rule_lines(from.path_rules);
   // Browsers send CORS preflight requests without credentials, so they are answered before authentication.
   out += treatment_lines(backend.treats);
   out += access_lines(from);

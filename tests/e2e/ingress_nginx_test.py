@@ -22,6 +22,14 @@ from pod_sockets import Document, socket_in, take_down
 RUNS = "hosts"
 PREFIX = "nginx.ingress.kubernetes.io/"
 ODD_TEXT = "a \"b\" 'c' %[src] #d \\x0a"
+SNIPPET = r"""server_tokens off;
+more_set_headers "X-Frame-Options: DENY";
+rewrite ^/.well-known/webfinger /index.php?service=finger last;
+location = /.well-known/caldav {
+  return 301 $scheme://$host/remote.php/dav;
+}
+location ~ ^/(?:config|data)/ { deny all; }
+location ~* \.INI$ { return 404; }"""
 
 
 class Application(Echo):
@@ -126,6 +134,18 @@ def opaque(name: str, key: str, value: str) -> Document:
     return {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "stringData": {key: value}}
 
 
+def snippets(s: Site) -> None:
+    expect_equal(s.gives(200, "files").headers["X-Frame-Options"], "DENY")
+    s.gives(200, "files", "/database")
+    denied = ("/config/a", "/data/a", "//data/a", "/%64ata/a", "/data%2fa", "/data/%0a")
+    expect_equal({path: s.get("files", path).status for path in denied}, dict.fromkeys(denied, 403))
+    expect_equal([s.get("files", path).status for path in ("/a/b.ini", "/data/%00", "/%zz", "/a/data/")], [404, 400, 400, 200])
+    expect_equal(s.get("files", "/.well-known/caldav").headers["Location"], "http://files/remote.php/dav")
+    expect_equal(s.get("files", "/.well-known/webfinger?resource=a").seen["path"], "/index.php?service=finger&resource=a")
+    s.gives(503, "guarded")
+    s.gives(503, "invalid")
+
+
 def test_each_kind_of_annotation_takes_effect(c: Any) -> None:
     with Hosts(1) as hosts, contextlib.ExitStack() as stack:
         fleet, proxy = Fleet(c, hosts, "embedded"), hosts.outside.address
@@ -152,7 +172,12 @@ def test_each_kind_of_annotation_takes_effect(c: Any) -> None:
             annotated("sticky", affinity="cookie", session_cookie_name="route", enable_cors="true", proxy_body_size="1k"),
             annotated("limited", limit_rpm="1"),
             annotated("alias", to="alias"),
+            annotated("files", server_snippet=SNIPPET),
+            annotated("files-data", "/data"),
+            annotated("guarded", server_snippet=SNIPPET + "allow 10.0.0.0/8; deny all;"),
+            annotated("invalid", server_snippet="location ~ ( { deny all; }"),
         )
+        snippets(s)
         expect_equal(s.gives(200, "alias").seen["pod"], "one")
         seen = s.gives(200, "shop", "/shop/a").seen
         expect_equal((seen["path"], seen["host"]), ("/a", "inner"))

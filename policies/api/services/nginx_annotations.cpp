@@ -4,6 +4,7 @@
 #include "policies/text/address_span.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
+#include <fmt/format.h>
 
 namespace troupe::policies::ingress {
 
@@ -43,12 +44,20 @@ bool implements_annotation(std::string_view name, std::string_view value) {
   return std::ranges::any_of(implemented, [&](auto entry) { return entry == name || entry == with_value; });
 }
 
-std::string unimplemented_text(std::string_view name) {
-  return std::string("annotation ")
-      .append(nginx_prefix)
-      .append(name)
-      .append(name.ends_with("snippet") ? " has no effect: Troupe's ingress proxy never runs snippets"
-                                        : " has no effect: Troupe's ingress proxy does not implement it");
+std::string annotation_warning(std::string_view name, std::string_view value) {
+  const auto subject = std::string("annotation ").append(nginx_prefix).append(name);
+  if (implements_annotation(name, value)) return {};
+  if (!name.ends_with("snippet")) return subject + " has no effect: Troupe's ingress proxy does not implement it";
+  if (!is_translatable_snippet(name)) return subject + " has no effect: Troupe's ingress proxy never runs snippets";
+  const auto untranslated = translate_snippet(value).untranslated;
+  if (untranslated.empty()) return {};
+  // The arguments of a directive can contain a secret.
+  auto first = text::trim(untranslated.front());
+  const auto directive = text::take_while(first, [](char c) { return text::is_lower(c) || c == '_'; }).substr(0, 40);
+  return fmt::format(
+      "{} has directives without effect, starting at \"{}\": Troupe's ingress proxy never runs snippets, "
+      "and translates only a few forms",
+      subject, directive);
 }
 
 namespace {
@@ -107,10 +116,19 @@ bool is_enforced(std::string_view name, std::string_view value) {
 
 } // namespace
 
-std::string_view unenforced_access_annotation(const api::object& ingress, bool skip_implemented) {
+bool has_unenforced_restriction(const nginx_snippet& snippet) {
+  return std::ranges::any_of(snippet.untranslated, [](const auto& each) { return restricts_access("snippet", each); });
+}
+
+std::string_view unenforced_access_annotation(const api::object& ingress, enforcement enforced) {
   for (const auto& [key, value] : api::string_map(ingress.annotations())) {
-    if (skip_implemented && key.starts_with(nginx_prefix) && is_enforced(key.substr(nginx_prefix.size()), value))
-      continue;
+    if (enforced != enforcement::nothing && key.starts_with(nginx_prefix)) {
+      const auto name = key.substr(nginx_prefix.size());
+      if (is_enforced(name, value)) continue;
+      if (enforced == enforcement::annotations_and_snippets && is_translatable_snippet(name) &&
+          !has_unenforced_restriction(translate_snippet(value)))
+        continue;
+    }
     const auto slash = key.find('/');
     if (slash != key.npos && is_ingress_controller_prefix(key.substr(0, slash)) &&
         restricts_access(key.substr(slash + 1), value))

@@ -32,14 +32,14 @@ void warn_about_annotations(const request& req, const lookup& view) {
   if (name.empty() && fallback) name = fallback->name();
   if (!ingress::serves_class(name, classes)) return;
   const auto whole = api::object::make(*req.object);
-  const auto unenforced = ingress::unenforced_access_annotation(*whole, true);
+  const auto unenforced = ingress::unenforced_access_annotation(*whole, ingress::enforcement::annotations_and_snippets);
   if (!unenforced.empty())
     req.notes->warnings.push_back("requests get the status 503, because the annotation " + std::string(unenforced) +
                                   " may restrict access and Troupe's ingress proxy does not enforce it");
   for (const auto& [key, value] : object.annotations()) {
     if (!key.starts_with(ingress::nginx_prefix) || key == unenforced) continue;
-    if (const auto rest = key.substr(ingress::nginx_prefix.size()); !ingress::implements_annotation(rest, value))
-      req.notes->warnings.push_back(ingress::unimplemented_text(rest));
+    if (auto warning = ingress::annotation_warning(key.substr(ingress::nginx_prefix.size()), value); !warning.empty())
+      req.notes->warnings.push_back(std::move(warning));
   }
 }
 

@@ -43,6 +43,7 @@ void nginx_routes::add_host(const api::object_key& ingress, const std::string& h
     if (own->regex || (rewrite && rewrite->target != http_routes::text_template{{std::string(path.path())}}))
       shared.regex_namespaces.insert(ingress.ns);
   }
+  if (!own->host_rules.empty()) shared.rules_from.try_emplace(ingress.ns, ingress);
   if (!own->wants_client_auth) return;
   shared.client_auth_namespaces.insert(ingress.ns);
   if (!shared.client_auth_from) shared.client_auth_from = ingress;
@@ -97,6 +98,23 @@ bool nginx_routes::apply_client_auth(const api::object_key& ingress, const std::
   return !to.client || !host.empty();
 }
 
+/// As in ingress-nginx, a server-snippet covers all paths of its host, but here only those of its namespace.
+bool nginx_routes::apply_host_rules(const api::object_key& ingress, const std::string& host,
+                                    http_routes::route_options& to) {
+  const auto shared = hosts_.find(host);
+  if (shared == hosts_.end()) return true;
+  const auto source = shared->second.rules_from.find(ingress.ns);
+  if (source == shared->second.rules_from.end() || source->second == ingress) return true;
+  const auto& rules = settings_.at(source->second).host_rules;
+  to.path_rules.insert(to.path_rules.begin(), rules.begin(), rules.end());
+  return ++routes_with_host_rules_[ingress] <= routes_with_host_rules_max;
+}
+
+bool nginx_routes::exceeds_host_rule_limit(const api::object_key& ingress) const {
+  const auto found = routes_with_host_rules_.find(ingress);
+  return found != routes_with_host_rules_.end() && found->second > routes_with_host_rules_max;
+}
+
 std::optional<http_routes::backend> nginx_routes::backend_for(const api::object_key& ingress,
                                                               const http_routes::match& route) {
   const auto* own = settings_of(ingress);
@@ -105,7 +123,8 @@ std::optional<http_routes::backend> nginx_routes::backend_for(const api::object_
   options.owner = ingress.text();
   // A certificate authority must reach its challenges over HTTP and without credentials.
   const bool challenge = route.path.starts_with("/.well-known/acme-challenge");
-  const bool usable = challenge || apply_client_auth(ingress, route.host, options);
+  const bool usable =
+      challenge || (apply_client_auth(ingress, route.host, options) && apply_host_rules(ingress, route.host, options));
   if (!usable || (own != nullptr && own->disabled)) {
     out = {};
     out.treats.refusal = 503;
@@ -114,13 +133,14 @@ std::optional<http_routes::backend> nginx_routes::backend_for(const api::object_
     closed.restricted = options.restricted;
     return out;
   }
-  if (own == nullptr && !options.client) return std::nullopt;
+  if (own == nullptr && !options.client && options.path_rules.empty()) return std::nullopt;
   const bool has_tls = covers(tls_hosts_, route.host);
   options.https_only = !challenge && (options.https_only || (own != nullptr && own->tls_redirect && has_tls));
   if (challenge) {
     options.basic.reset();
     options.external.reset();
     options.client.reset();
+    options.path_rules.clear();
   }
   const bool regex = route.how == http_routes::path_match::regex;
   if (options.rewrite && regex && options.rewrite->target != http_routes::text_template{{route.path}})

@@ -400,6 +400,25 @@ void read_canary(annotation_reader& in) {
                            in.string("affinity-canary-behavior") != "legacy"};
 }
 
+void read_snippet(annotation_reader& in, std::string_view name, std::string_view source) {
+  using verb = http_routes::header_change::verb;
+  const auto snippet = translate_snippet(source);
+  // The control plane may have another release, which translates more.
+  if (has_unenforced_restriction(snippet)) in.out.disable_for_unenforced(std::string(nginx_prefix).append(name));
+  for (const auto& [change, field, value] : snippet.response_headers) {
+    const auto kept = change == snippet_header::action::add ? verb::add : verb::set;
+    in.out.backend.treats.headers.push_back(
+        {change == snippet_header::action::remove ? verb::remove : kept, true, field, value});
+  }
+  for (const auto& [pattern, status, target] : snippet.rules) {
+    const http_routes::path_rule rule{pattern, status, in.expand(name, encode_url_text(target))};
+    if (rule.target.empty() && !target.empty()) continue;
+    in.out.options.restricted = in.out.options.restricted || status >= 400;
+    in.out.options.path_rules.push_back(rule);
+    if (name == "server-snippet") in.out.host_rules.push_back(rule);
+  }
+}
+
 void read_aliases(annotation_reader& in) {
   for (const auto& alias : in.list("server-alias"))
     if (auto host = text::lower(alias); http_routes::is_host(host))
@@ -419,6 +438,8 @@ void limit_size(nginx_settings& settings, networkingv1::ingress served, const ap
   if (const auto* annotations = api::object_at(nginx, {"annotations"}))
     for (const auto& [name, value] : api::string_map(*annotations))
       bytes += value.size() * (name.ends_with("-source-range") ? 1 : line_weight);
+  if (const auto* snippets = api::find(nginx, {"snippets"}))
+    bytes += api::json::serialize(*snippets).size() * line_weight;
   const bool regex = settings.regex || settings.options.rewrite;
   if (paths * bytes <= bytes_max && (!regex || paths <= expressions_max)) return;
   settings.disable("IngressTooLarge", "the Ingress has too many paths for its annotations; split it");
@@ -438,19 +459,27 @@ void nginx_settings::disable(std::string_view reason, const std::string& cause) 
   disabled = true;
 }
 
+void nginx_settings::disable_for_unenforced(std::string_view annotation) {
+  disable("AccessControlNotEnforced",
+          fmt::format("the annotation {} may restrict access and the built-in proxy does not enforce it", annotation));
+}
+
 std::optional<nginx_settings> read_nginx_settings(const api::object& served, const decoder& decode) {
   const auto* nginx = api::object_at(served.body(), {"nginx"});
   if (nginx == nullptr) return std::nullopt;
   annotation_reader in(served, decode);
   in.out.options.owner = served.key().text();
-  const auto unenforced = api::string_at(*nginx, {"unenforcedAnnotation"});
-  if (!unenforced.empty())
-    in.out.disable("AccessControlNotEnforced", "the annotation " + std::string(unenforced) +
-                                                   " may restrict access and the built-in proxy does not enforce it");
+  const auto* snippets = api::object_at(*nginx, {"snippets"});
+  const auto unenforced = api::string_at(snippets != nullptr ? *snippets : *nginx, {"unenforcedAnnotation"});
+  if (!unenforced.empty()) in.out.disable_for_unenforced(unenforced);
   if (const auto* annotations = api::object_at(*nginx, {"annotations"}))
-    for (const auto& [name, value] : api::string_map(*annotations))
-      if (!implements_annotation(name, value) && unenforced != std::string(nginx_prefix).append(name))
-        in.out.problems.emplace_back("UnsupportedAnnotation", unimplemented_text(name));
+    for (const auto& [name, value] : api::string_map(*annotations)) {
+      // A snippet without its text is too long, or comes from an earlier release.
+      auto warning = annotation_warning(
+          name, is_translatable_snippet(name) ? api::string_at(*nginx, {"snippets", name}, "snippet") : value);
+      if (!warning.empty() && unenforced != std::string(nginx_prefix).append(name))
+        in.out.problems.emplace_back("UnsupportedAnnotation", std::move(warning));
+    }
   const bool of_nginx_class = api::bool_at(*nginx, {"defaults"});
   read_access_settings(in);
   read_redirects(in, of_nginx_class);
@@ -460,6 +489,8 @@ std::optional<nginx_settings> read_nginx_settings(const api::object& served, con
   read_affinity(in);
   read_canary(in);
   read_aliases(in);
+  for (const std::string_view name : {"server-snippet", "configuration-snippet"})
+    read_snippet(in, name, api::string_at(*nginx, {"snippets", name}));
   in.out.fallback_service = in.string("default-backend");
   limit_size(in.out, served, *nginx);
   return std::move(in.out);

@@ -27,11 +27,13 @@ struct nginx_settings {
   std::vector<std::string> aliases;    ///< `server-alias`
   std::string fallback_service;        ///< `default-backend`
   http_routes::text_template app_root; ///< where "/" redirects to
+  std::vector<http_routes::path_rule> host_rules; ///< of `server-snippet`, which are in `options` too
   auth_server auth;
   std::vector<std::pair<std::string, std::string>> problems; ///< reasons and messages of events
 
   /// Only the first cause is reported, because it often leads to others.
   void disable(std::string_view reason, const std::string& cause);
+  void disable_for_unenforced(std::string_view annotation);
 };
 
 /// Returns nothing if the `served_copy` has neither the class nor an annotation of ingress-nginx.

@@ -191,6 +191,11 @@ void translator::add_route(networkingv1::ingress ingress, const http_routes::mat
   auto [owner, fresh] = owners_.try_emplace(what, ingress.key());
   if (fresh) {
     auto custom = nginx.backend_for(ingress.key(), what);
+    if (nginx.exceeds_host_rule_limit(ingress.key()))
+      complain(ingress, "IngressTooLarge",
+               fmt::format("more than {} paths are under the server-snippet of another Ingress, so further ones get "
+                           "the status 503; split this Ingress",
+                           nginx_routes::routes_with_host_rules_max));
     std::string variant;
     if (custom && custom->options) {
       auto& options = *custom->options;
@@ -198,7 +203,8 @@ void translator::add_route(networkingv1::ingress ingress, const http_routes::mat
       if (options.external && settings != nullptr && !settings->auth.is_served_for(what.host))
         options.external->backend = auth_backend(ingress, settings->auth);
       // Routes share a backend unless their options can differ.
-      variant = fmt::format("{} {} {} {}", custom->treats.refusal, options.https_only, options.client ? what.host : "",
+      variant = fmt::format("{} {} {} {}", custom->treats.refusal, options.https_only,
+                            options.client || !options.path_rules.empty() ? what.host : "",
                             options.external ? options.external->backend : "");
       if (options.rewrite || options.affinity || what.path.starts_with("/.well-known/"))
         variant += fmt::format(" {} {}", static_cast<int>(what.how), what.path);

@@ -168,6 +168,14 @@ struct canary_rule {
   bool operator==(const canary_rule&) const = default;
 };
 
+/// A response or a new URI for the requests whose decoded path matches.
+struct path_rule {
+  std::string pattern;     ///< PCRE, which can match anywhere in the path
+  std::int64_t status = 0; ///< 0 replaces the URI with `target`, which is then one literal part
+  text_template target;    ///< Empty unless the rule redirects or replaces the URI
+  bool operator==(const path_rule&) const = default;
+};
+
 struct route_options {
   std::string owner;       ///< "<namespace>/<name>" of the Ingress, which is disabled if the proxy rejects its options
   bool restricted = false; ///< the routes of its host are matched against the decoded path, so none can be bypassed
@@ -175,6 +183,7 @@ struct route_options {
   std::int64_t redirect_status = 0;
   text_template redirect, host;
   std::optional<rewrite_rule> rewrite;
+  std::vector<path_rule> path_rules; ///< They apply in this order, before authentication.
   std::int64_t body_bytes_max = 0, header_bytes = 0, connect_timeout_s = 0;
   std::optional<std::vector<std::string>> allowed; ///< CIDRs
   std::vector<std::string> denied;

@@ -53,12 +53,19 @@ bool needs_secret_key(networkingv1::ingress ingress, std::string_view annotation
 api::json::object nginx_part(const api::object& ingress, const api::object_table& secrets) {
   api::json::object out;
   if (class_name_of(ingress) == nginx_class) out["defaults"] = true;
-  for (const auto& [key, value] : api::string_map(ingress.annotations()))
-    if (key.starts_with(nginx_prefix)) // Snippets are never run, so nodes do not need their text.
-      api::ensure_object(out, {"annotations"})[key.substr(nginx_prefix.size())] = key.ends_with("snippet") ? "" : value;
+  for (const auto& [key, value] : api::string_map(ingress.annotations())) {
+    if (!key.starts_with(nginx_prefix)) continue;
+    const auto name = key.substr(nginx_prefix.size());
+    api::ensure_object(out, {"annotations"})[name] = name.ends_with("snippet") ? "" : value;
+    if (is_translatable_snippet(name) && value.size() <= snippet_bytes_max)
+      api::ensure_object(out, {"snippets"})[name] = value;
+  }
   if (out.empty()) return out;
-  if (auto annotation = unenforced_access_annotation(ingress, true); !annotation.empty())
+  if (auto annotation = unenforced_access_annotation(ingress, enforcement::annotations); !annotation.empty())
     out["unenforcedAnnotation"] = annotation;
+  if (auto annotation = unenforced_access_annotation(ingress, enforcement::annotations_and_snippets);
+      !annotation.empty() && out.contains("snippets"))
+    out["snippets"].as_object()["unenforcedAnnotation"] = annotation;
   for (const auto annotation : secret_annotations)
     if (const auto secret =
             secrets.find({std::string(ingress.ns()), std::string(secret_named_by(ingress, annotation))})) {

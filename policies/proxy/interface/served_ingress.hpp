@@ -34,7 +34,8 @@ inline constexpr std::string_view default_mark = "ingressclass.kubernetes.io/is-
 ///
 /// An Ingress with the class or with annotations of ingress-nginx also has `nginx`, which earlier releases ignore. It
 /// has the `annotations` without their prefix, the `secrets` that they name, and a `spec` and an `unenforcedAnnotation`
-/// that replace the outer ones.
+/// that replace the outer ones. Its `snippets` has the text of those that nodes can translate, and again replaces
+/// `unenforcedAnnotation`.
 [[nodiscard]] std::optional<api::json::object> served_copy(const api::object& ingress, const api::object_table& classes,
                                                            const api::object_table& secrets);
 

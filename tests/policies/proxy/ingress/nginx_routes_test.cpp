@@ -24,6 +24,20 @@ TEST(nginx_routes, regular_expressions_spread_over_a_host_within_one_namespace) 
   EXPECT_TRUE(table.routes.contains({"a.example", "/c", path_match::segments}));
 }
 
+TEST(nginx_routes, a_server_snippet_covers_its_host_within_one_namespace) {
+  const auto with_snippet = annotated("a/2", {{"server-snippet", "location ~ /private { deny all; }"}}, "/b");
+  EXPECT_TRUE(api::find(with_snippet->body(), {"nginx", "unenforcedAnnotation"})) << "release 0.3 must fail closed";
+  const auto table = routes_of({annotated("a/1", {}, "/a"), with_snippet, annotated("b/1", {}, "/c"),
+                                annotated("a/3", {}, "/.well-known/acme-challenge/x")});
+  for (const auto& [route, name] : table.routes) {
+    const auto& backend = table.backends.at(name);
+    EXPECT_EQ(backend.treats.refusal, 0) << route.path;
+    EXPECT_EQ(backend.options ? backend.options->path_rules.size() : 0,
+              route.path == "/a" || route.path == "/b" ? 1U : 0U)
+        << route.path;
+  }
+}
+
 TEST(nginx_routes, client_certificates_cover_a_host_but_not_an_older_namespace) {
   const annotation_list with_ca{{"auth-tls-secret", "ca"}};
   auto table = routes_of({annotated("a/1", with_ca, "/a"), annotated("b/1", {}, "/b"), annotated("b/2", with_ca, "/c"),
