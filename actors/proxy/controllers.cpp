@@ -1,11 +1,10 @@
 #include "actors/framework/controller/child.hpp"
 #include "actors/proxy/component.hpp"
+#include "actors/proxy/hosts/companion_policies.hpp"
 #include "actors/proxy/hosts/serving_hosts.hpp"
 #include "actors/proxy/ingress/status.hpp"
 #include "actors/proxy/interface/gateways.hpp"
 #include "policies/api/services/corefile.hpp"
-#include "policies/api/services/serving_hosts.hpp"
-#include "policies/proxy/hosts/dns_access.hpp"
 #include "policies/proxy/hosts/dns_service.hpp"
 
 namespace troupe::actors::proxy {
@@ -36,34 +35,6 @@ controller::binding dns_settings(const std::string& cluster_domain) {
   return out;
 }
 
-/// With an empty address, the controller only deletes the policies that it has created.
-controller::binding dns_access(const std::string& address) {
-  namespace rules = policies::traffic;
-  static const api::group_resource namespaces_type{"", "namespaces"};
-  controller::binding out;
-  out.name = "dns-access";
-  out.types = {rules::network_policies_type};
-  if (!address.empty()) out.types.insert(out.types.end(), {namespaces_type, rules::slices_type});
-  out.keys = [](const api::group_resource& type, const informer::change& c, const controller::tables& view,
-                const controller::enqueue& add) {
-    const auto& changed = *(c.after ? c.after : c.before);
-    if (type == rules::network_policies_type) {
-      add(changed.key());
-      for (const auto& version : {c.before, c.after})
-        if (const auto source = version ? rules::source_of_companion(*version) : std::nullopt) add(*source);
-    } else if (type == namespaces_type ? changed.name() == rules::dns_service_key.ns
-                                       : policies::services::is_builtin_dns_slice(changed)) {
-      for (const auto& policy : view.of(rules::network_policies_type))
-        add(policy->key());
-    }
-  };
-  out.plan = [address](const controller::tables& view, const api::object_key& key, api::time_point) {
-    return rules::plan_dns_access(
-        {view.of(rules::network_policies_type), view.of(namespaces_type), view.of(rules::slices_type), address}, key);
-  };
-  return out;
-}
-
 } // namespace
 
 child_list make_controllers(const process_config& host, const environment_ptr& env,
@@ -79,12 +50,13 @@ child_list make_controllers(const process_config& host, const environment_ptr& e
   };
   add([address = host.dns_address] { return traffic::serving_hosts_controller(address); });
   add(ingress::status_controller);
+  add(traffic::ingress_access_controller);
   if (!host.disables_for_cluster(component::dns))
     out.push_back(controller_child(env, directory, [domain = host.domain] { return dns_settings(domain); }));
   const bool plugin_filters_dns =
       host.disables_for_cluster(component::network) && !host.disables_for_cluster(component::dns);
   const auto filtered = plugin_filters_dns ? host.dns_address : "";
-  out.push_back(controller_child(env, directory, [filtered] { return dns_access(filtered); }));
+  out.push_back(controller_child(env, directory, [filtered] { return traffic::dns_access_controller(filtered); }));
   const bool gateways = !host.disables_for_cluster(component::ingress);
   out.push_back(controller_child(env, directory, [gateways] { return ingress::gateway_controller(gateways); }));
   return out;

@@ -214,12 +214,25 @@ def a_new_pod_is_never_open(s: Scene) -> None:
             expect(False, f"it has connected: {trap.accept()[1]}")
 
 
+def the_namespace_of_ingress_nginx_stands_for_the_proxy(s: Scene) -> None:
+    nginx = {"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "ingress-nginx"}}}
+    proxy = {"the other node": tcp(s.hosts[0], s.db.address, 5432)}
+    others = {"other port": tcp(s.hosts[0], s.db.address, 7000), "a pod there": tcp(s.lab, s.db.address, 5432)}
+    s.k.apply(policy("proxy", "db", ingress=[{"from": [nginx], "ports": [{"port": "sql"}]}]))
+    s.k.run("create", "ingress", "db", "--class=nginx", "--rule=db.test/*=db:80")
+    holds("the proxy's access", proxy, others)
+    s.k.run("delete", "ingress", "db")
+    holds("the end of the proxy's access", {}, proxy)
+    s.k.run("delete", "networkpolicy", "proxy")
+
+
 def test_policies_hold_on_and_between_two_nodes(c: Any) -> None:
     with Hosts(2) as hosts, contextlib.ExitStack() as stack:
         fleet = two_nodes(c, hosts)
         k, worker = fleet.kubectl(hosts[0]), hosts[1]
         expect_not_in("policies", worker.run("nft", "list", "tables"))
         s = Scene(k, hosts, stack)
+        the_namespace_of_ingress_nginx_stands_for_the_proxy(s)
         ingress_rules(s)
         egress_rules(s)
         a_new_pod_is_never_open(s)

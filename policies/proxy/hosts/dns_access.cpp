@@ -1,11 +1,9 @@
 #include "policies/proxy/hosts/dns_access.hpp"
-#include "policies/api/editors/networking_v1.hpp"
 #include "policies/api/services/serving_hosts.hpp"
 #include "policies/api/views/discovery_v1.hpp"
 #include "policies/proxy/hosts/dns_service.hpp"
 #include "policies/proxy/network_policy/policy.hpp"
 #include <algorithm>
-#include <fmt/format.h>
 #include <set>
 
 namespace troupe::policies::traffic {
@@ -13,10 +11,6 @@ namespace troupe::policies::traffic {
 namespace {
 
 namespace json = api::json;
-
-constexpr std::string_view companion_label = "troupe.dev/dns-access", companion_prefix = "troupe-dns-";
-
-std::string companion_name(const api::object& source) { return fmt::format("{}{}", companion_prefix, source.uid()); }
 
 /// Whether the rule would allow queries to a CoreDNS pod with the usual labels and port names.
 bool allows_dns(const network_policy::policy_rule& rule, std::string_view protocol, const dns_access_view& view) {
@@ -66,63 +60,22 @@ std::map<std::int64_t, std::set<std::string_view>> dns_servers_by_port(const dns
   return out;
 }
 
-json::object companion_of(const api::object& source, const std::vector<std::string_view>& protocols,
-                          const dns_access_view& view) {
-  json::object out{{"apiVersion", "networking.k8s.io/v1"}, {"kind", "NetworkPolicy"}};
-  const networkingv1::network_policy_editor policy(out);
-  policy.metadata().set_namespace(source.ns()).set_name(companion_name(source)).set_in_labels(companion_label, "true");
-  policy.metadata()
-      .add_to_owner_references()
-      .set_api_version("networking.k8s.io/v1")
-      .set_kind("NetworkPolicy")
-      .set_name(source.name())
-      .set_uid(source.uid())
-      .set_controller(true);
-  const auto spec = policy.spec();
-  spec.pod_selector().document() = networkingv1::network_policy(source).spec().pod_selector().document();
-  spec.add_to_policy_types("Egress");
-  for (const auto& [port, addresses] : dns_servers_by_port(view)) {
-    const auto rule = spec.add_to_egress();
-    for (const auto protocol : protocols)
-      rule.add_to_ports().set_protocol(protocol).document()["port"] = port;
-    for (const auto address : addresses)
-      rule.add_to_to().ip_block().set_cidr(
-          fmt::format("{}/{}", address, text::family_of(address) == text::ip_family::ipv6 ? 128 : 32));
-  }
-  return out;
-}
-
 } // namespace
 
-std::optional<api::object_key> source_of_companion(const api::object& policy) {
-  if (!policy.name().starts_with(companion_prefix) || !policy.labels().contains(companion_label)) return std::nullopt;
-  const auto* owner = policy.controller_owner();
-  return api::object_key{std::string(policy.ns()), owner ? std::string(api::string_at(*owner, {"name"})) : ""};
-}
-
 controllers::plan plan_dns_access(const dns_access_view& view, const api::object_key& key) {
-  controllers::plan out;
-  const auto policy = view.policies.find(key);
-  if (!policy || policy->deleting()) return out;
-  // A companion isolates pods too, so it must not outlive its source, even if it was orphaned or restored.
-  if (const auto source_key = source_of_companion(*policy)) {
-    if (const auto source = view.policies.find(*source_key); !source || companion_name(*source) != key.name)
-      out.then(controllers::remove(network_policies_type, *policy));
-    return out;
-  }
-  const auto existing = view.policies.find({key.ns, companion_name(*policy)});
-  const auto protocols = protocols_to_allow(*policy, view);
-  if (protocols.empty()) {
-    if (existing && !existing->deleting()) out.then(controllers::remove(network_policies_type, *existing));
-  } else if (auto wanted = companion_of(*policy, protocols, view); !existing) {
-    auto creation = controllers::create(network_policies_type, std::move(wanted));
-    creation.on_failure = {policy, true, "FailedCreate", "Cannot create the policy that allows cluster DNS: {error}"};
-    out.then(std::move(creation));
-  } else if (auto body = controllers::editable(*existing); !text::equal_json(body["spec"], wanted["spec"])) {
-    body["spec"] = wanted["spec"];
-    out.then(controllers::update(network_policies_type, std::move(body)));
-  }
-  return out;
+  return plan_companion(dns_companion, view.policies, key, [&](const api::object& source, auto spec) {
+    const auto protocols = protocols_to_allow(source, view);
+    if (protocols.empty()) return false;
+    spec.add_to_policy_types("Egress");
+    for (const auto& [port, addresses] : dns_servers_by_port(view)) {
+      const auto rule = spec.add_to_egress();
+      for (const auto protocol : protocols)
+        rule.add_to_ports().set_protocol(protocol).document()["port"] = port;
+      for (const auto address : addresses)
+        rule.add_to_to().ip_block().set_cidr(host_cidr(address));
+    }
+    return true;
+  });
 }
 
 } // namespace troupe::policies::traffic

@@ -24,7 +24,7 @@ struct dns_access_test : testing::Test {
     std::string out;
     for (const auto& policy : cluster.table(network_policies_type)) {
       EXPECT_TRUE(next(policy->key()).idle());
-      if (!source_of_companion(*policy)) continue;
+      if (!dns_companion.source_of(*policy)) continue;
       const auto& spec = policy->body().at("spec");
       EXPECT_EQ(spec.at_pointer("/podSelector/matchLabels/app"), "web");
       EXPECT_EQ(spec.at_pointer("/egress/0/to/0/ipBlock/cidr"), "10.96.0.10/32");
