@@ -1,10 +1,23 @@
 #include "net/http/connection_budget.hpp"
 #include "net/http/connection.hpp"
 #include "net/http/connection_eviction.hpp"
+#include "net/http/message.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 
 namespace troupe::net::http {
+
+std::size_t connection_budget::parsed_head_bytes(const request& head) noexcept {
+  constexpr std::size_t copies = 4, element_bytes = 128;
+  const std::string_view query = head.query;
+  std::size_t elements = head.fields.size(), bytes = head.path.size() + query.size();
+  for (std::size_t i = 0; i < query.size(); ++i)
+    if (query[i] == '&' || query[i] == ',' || (query[i] == '%' && text::iequals(query.substr(i, 3), "%2c"))) ++elements;
+  for (const auto& [name, value] : head.fields)
+    bytes += name.size() + value.size();
+  return (copies * bytes) + (element_bytes * elements);
+}
 
 std::shared_ptr<connection_account> connection_budget::open(connection& link, std::string address) {
   std::unique_lock lock(mutex_);
@@ -59,8 +72,14 @@ connection_account::~connection_account() {
 }
 
 void connection_account::identify(std::string credential) {
+  client_ = {entry_->address, credential};
   const std::scoped_lock lock(budget_->mutex_);
   entry_->credential = std::move(credential);
+}
+
+std::optional<held_requests::ticket> connection_account::admit(const request& head) {
+  const auto weight = 1 + (connection_budget::parsed_head_bytes(head) / connection_budget::request_bytes);
+  return budget_->requests_.admit(client_, static_cast<std::int32_t>(weight));
 }
 
 std::size_t connection_account::add(std::size_t bytes) {

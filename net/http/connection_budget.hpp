@@ -1,4 +1,5 @@
 #pragma once
+#include "net/http/held_requests.hpp"
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -13,6 +14,7 @@ namespace troupe::net::http {
 class connection;
 class connection_account;
 class loop;
+struct request;
 
 /// Limits the memory and the number of a server's connections. Past either limit, it closes connections of the clients
 /// that hold the most, so that a flood cannot lock out other clients. Thread safe.
@@ -21,7 +23,12 @@ public:
   /// Estimates of the TLS and protocol state, and of a request with the actor that serves it.
   static constexpr std::size_t connection_bytes = std::size_t{64} << 10, request_bytes = std::size_t{16} << 10;
 
-  connection_budget(std::size_t bytes_max, std::size_t count_max) : bytes_max_(bytes_max), count_max_(count_max) {}
+  /// Estimates what the handler adds to `request_bytes` by parsing the target and the fields. A selector or a command
+  /// line becomes a list with an element for each separator.
+  [[nodiscard]] static std::size_t parsed_head_bytes(const request& head) noexcept;
+
+  connection_budget(std::size_t bytes_max, std::size_t count_max)
+      : bytes_max_(bytes_max), count_max_(count_max), requests_(bytes_max / request_bytes) {}
 
   /// Counts a connection until the result is destroyed. Call it on the connection's thread.
   [[nodiscard]] std::shared_ptr<connection_account> open(connection& link, std::string address);
@@ -41,6 +48,7 @@ private:
   void evict();
 
   const std::size_t bytes_max_, count_max_;
+  held_requests requests_;
   std::atomic<std::size_t> bytes_{0};
   std::atomic<std::uint64_t> evictions_{0};
   std::atomic<bool> is_eviction_scheduled_{false};
@@ -52,13 +60,15 @@ private:
 class connection_account {
 public:
   connection_account(std::shared_ptr<connection_budget> budget, std::list<connection_budget::entry>::iterator entry)
-      : budget_(std::move(budget)), entry_(entry) {}
+      : budget_(std::move(budget)), entry_(entry), client_(entry->address, {}) {}
   ~connection_account();
   connection_account(const connection_account&) = delete;
   connection_account& operator=(const connection_account&) = delete;
 
   [[nodiscard]] bool is_identified() const noexcept { return !entry_->credential.empty(); }
   void identify(std::string credential);
+  /// Returns nothing if the handler holds too many requests of this client.
+  [[nodiscard]] std::optional<held_requests::ticket> admit(const request& head);
   /// Returns the bytes that were counted. One large response must not exceed the budget by itself, so that is less.
   std::size_t add(std::size_t bytes);
   void remove(std::size_t bytes) noexcept;
@@ -66,6 +76,7 @@ public:
 private:
   std::shared_ptr<connection_budget> budget_;
   std::list<connection_budget::entry>::iterator entry_;
+  held_requests::client client_;
 };
 
 /// What a request or an unread response adds to an account. It does nothing if the account is null.
@@ -79,6 +90,8 @@ public:
   void add(std::size_t bytes) {
     if (account_) bytes_ += account_->add(bytes);
   }
+  /// Leaves the bytes in the account until the connection ends.
+  void keep() noexcept { bytes_ = 0; }
   void release() noexcept {
     if (account_) account_->remove(std::exchange(bytes_, 0));
   }

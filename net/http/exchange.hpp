@@ -1,4 +1,5 @@
 #pragma once
+#include "net/http/held_requests.hpp"
 #include "net/http/loop.hpp"
 #include "net/http/message.hpp"
 #include "net/http/responder.hpp"
@@ -86,7 +87,8 @@ private:
 /// What responders and writers share; its end means that nobody can answer any more.
 class exchange_handle {
 public:
-  explicit exchange_handle(std::shared_ptr<exchange> owned) : exchange_(std::move(owned)) {}
+  explicit exchange_handle(std::shared_ptr<exchange> owned, std::optional<held_requests::ticket> ticket = {})
+      : exchange_(std::move(owned)), ticket_(std::move(ticket)) {}
   ~exchange_handle() { exchange_->dropped(); }
   exchange_handle(const exchange_handle&) = delete;
   [[nodiscard]] exchange& get() const noexcept { return *exchange_; }
@@ -95,7 +97,8 @@ public:
   std::shared_ptr<void> body_ticket;         ///< See `body_queue`.
 
 private:
-  std::shared_ptr<exchange> exchange_;
+  std::shared_ptr<exchange> exchange_; ///< Keeps the counters of `ticket_` alive.
+  std::optional<held_requests::ticket> ticket_;
 };
 
 } // namespace troupe::net::http

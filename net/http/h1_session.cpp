@@ -102,7 +102,7 @@ void h1_session::start_request() {
   link_.set_deadline(clock::time_point::max());
   auto& request = head_.request;
   sender_known_.identify(link_.account().get(), *core_, request);
-  charge_.add(connection_budget::request_bytes);
+  charge_.add(connection_budget::request_bytes + connection_budget::parsed_head_bytes(request));
   exchange::traits traits;
   traits.accepts_gzip = request.fields.has_token("accept-encoding", "gzip");
   traits.head = request.method == "HEAD";
@@ -110,7 +110,7 @@ void h1_session::start_request() {
                       request.body.empty();
   no_body_ = traits.head;
   current_ = std::make_shared<exchange>(link_.io().shared_from_this(), core_, this, traits);
-  core_->dispatch(link_.io(), std::move(request), current_);
+  core_->dispatch(link_.io(), link_.account().get(), std::move(request), current_);
   head_ = {};
 }
 
@@ -238,6 +238,7 @@ void h1_session::upgrade(exchange& of, const headers& fields, std::shared_ptr<up
   current_.reset();
   last->detach(true);
   held_.give_back();
+  charge_.keep();
   // The stream puts its own driver in our place.
   phase_ = phase::closing;
   stream->attach(link_, std::move(ahead_));

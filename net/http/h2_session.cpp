@@ -157,6 +157,7 @@ void h2_stream::request_complete() {
   if (refused_ || dispatched_) return;
   dispatched_ = true;
   deadline = clock::time_point::max();
+  charge_.add(connection_budget::parsed_head_bytes(request));
   session_.dispatch(*this);
 }
 
@@ -445,7 +446,7 @@ void h2_session::dispatch(h2_stream& stream) {
   traits.accepts_gzip = request.fields.has_token("accept-encoding", "gzip");
   traits.head = request.method == "HEAD";
   stream.current = std::make_shared<exchange>(link_.io().shared_from_this(), core_, &stream, traits);
-  core_->dispatch(link_.io(), std::move(request), stream.current);
+  core_->dispatch(link_.io(), link_.account().get(), std::move(request), stream.current);
 }
 
 void h2_session::close_stream(int id) {

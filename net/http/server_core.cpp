@@ -61,8 +61,20 @@ error_body server_core::describe(int status, std::string_view message) const {
   return {"text/plain; charset=utf-8", std::string(message) + "\n"};
 }
 
-void server_core::dispatch(loop& io, request complete, const std::shared_ptr<exchange>& to) const {
-  auto owner = std::make_shared<exchange_handle>(to);
+void server_core::reject_as_too_many(const responder& answer, std::string_view message) const {
+  auto error = describe(429, message);
+  const auto fields = refusal_fields(429, error);
+  answer.respond(429, fields, std::move(error.text));
+}
+
+void server_core::dispatch(loop& io, connection_account* account, request complete,
+                           const std::shared_ptr<exchange>& to) const {
+  auto admission = account != nullptr ? account->admit(complete) : std::nullopt;
+  const bool is_admitted = account == nullptr || admission;
+  auto owner = std::make_shared<exchange_handle>(to, std::move(admission));
+  if (!is_admitted)
+    return reject_as_too_many(responder(owner),
+                              "this client has too many requests in progress, please try again later");
   const auto bytes = complete.body.size();
   const bool counts = bodies && bytes >= large_body_bytes && !(config.long_running && config.long_running(complete));
   if (counts) owner->body_ticket = bodies->try_start(bytes);
@@ -72,9 +84,7 @@ void server_core::dispatch(loop& io, request complete, const std::shared_ptr<exc
   const auto resume = [this, &io, owner, waiting, deadline = io.now() + (config.limits.body_timeout / 4)] {
     if (io.now() < deadline) return handle(io, std::move(*waiting), responder(owner));
     // Behind a slow webhook, the delays of all earlier requests would otherwise add up.
-    auto error = describe(429, "too many large requests are in progress, please try again later");
-    const auto fields = refusal_fields(429, error);
-    responder(owner).respond(429, fields, std::move(error.text));
+    reject_as_too_many(responder(owner), "too many large requests are in progress, please try again later");
   };
   const auto start = [&io, owner, resume](body_queue::ticket ticket) {
     owner->body_ticket = std::move(ticket);

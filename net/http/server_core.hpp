@@ -62,7 +62,8 @@ struct server_core {
   /// The fields of an answer that says so.
   [[nodiscard]] static headers refusal_fields(int status, const error_body& body);
   /// Passes a complete request to the handler, at once or when its body fits into `handled_bytes_max`.
-  void dispatch(loop& io, request complete, const std::shared_ptr<exchange>& to) const;
+  /// `account` may be null.
+  void dispatch(loop& io, connection_account* account, request complete, const std::shared_ptr<exchange>& to) const;
   /// Reserves room for a part of a request; false if the server as a whole holds too much of such senders.
   [[nodiscard]] bool reserve(std::size_t bytes, sender whose) noexcept;
   void release(std::size_t bytes, sender whose) noexcept;
@@ -73,6 +74,7 @@ struct server_core {
 private:
   /// If the handler throws, the client gets a 500.
   void handle(loop& io, request what, const responder& answer) const;
+  void reject_as_too_many(const responder& answer, std::string_view message) const;
   [[nodiscard]] std::atomic<std::uint64_t>& held(sender whose) noexcept;
 };
 

@@ -51,7 +51,8 @@ TEST(connection_budget, open_requests_and_unread_responses_count) {
   h2_peer with_open_requests(world.server->port());
   for (int i = 0; i < 200; ++i)
     with_open_requests.ask_open("/1");
-  with_open_requests.flush();
+  // The client opens only 100 streams until it has read the server's settings.
+  with_open_requests.until([] { return false; });
   EXPECT_TRUE(eventually([&] { return world.server->metrics().evictions == 1; }));
 
   h2_peer without_window(world.server->port(), 0);
@@ -60,6 +61,28 @@ TEST(connection_budget, open_requests_and_unread_responses_count) {
   without_window.flush();
   EXPECT_TRUE(eventually([&] { return world.server->metrics().evictions == 2; }));
   EXPECT_TRUE(eventually([&] { return world.server->metrics().connections == 0; }));
+}
+
+TEST(connection_budget, the_elements_of_a_query_count_even_after_an_upgrade) {
+  std::string query;
+  while (query.size() < 8000)
+    query += "a%2C";
+  for (const std::string fields : {"", "Connection: Upgrade\r\nUpgrade: x\r\n"}) {
+    std::vector<byte_stream_ptr> sessions;
+    std::vector<stream_writer> watches;
+    const auto keep_open = [&](const request&, const responder& to) {
+      if (to.can_upgrade()) return sessions.push_back(to.upgrade({{"Connection", "Upgrade"}, {"Upgrade", "x"}}));
+      watches.push_back(to.stream(200, {}));
+    };
+    const loopback world(keep_open, false, small_connection_budget());
+    std::list<raw_peer> clients;
+    while (clients.size() < budgeted_connections / 4) {
+      ASSERT_TRUE(clients.emplace_back(world.server->port())
+                      .send("GET /?" + query + " HTTP/1.1\r\nHost: x\r\n" + fields + "\r\n"));
+      (void)clients.back().read("\r\n\r\n");
+    }
+    EXPECT_TRUE(eventually([&] { return world.server->metrics().evictions > 0; })) << fields;
+  }
 }
 
 TEST(connection_budget, a_response_that_was_read_no_longer_counts_and_may_be_larger_than_the_budget) {
