@@ -233,8 +233,10 @@ error_or<running_server> start_server(const dns_config& config, std::uint64_t se
   how.cluster_port = policies::services::cluster_dns_port;
   how.external_network = config.external_network;
   how.on_response = std::bind_front(record_lookup, failures);
-  how.on_lookup_failure = [problems](const std::string& name) {
-    problems.record(health::external_name_not_resolved, name, "the upstream DNS servers failed or did not respond");
+  // Every inspector can read a subject, so the tenant's name is in the cause.
+  how.on_lookup_failure = [problems, subject = config.address](const std::string& name) {
+    problems.record(health::external_name_not_resolved, subject,
+                    "the upstream DNS servers failed or did not respond for " + name);
   };
   if (config.resolv_conf) {
     how.look = [read = config.resolv_conf, self = *address] { return upstreams_of(read(), self); };

@@ -292,8 +292,8 @@ void serve(inspector_state& state, const apiserver::http_exchange_ptr& x, const 
   // It needs no permission for its path, because it checks the user's access to the logs of each pod.
   if (*path == inspection::failures_path) return start_task(serve_pod_failures(state, x, user));
   // The log has the encoded path, because the decoded one may contain line breaks.
-  spdlog::info("inspector: audit user=\"{}\" verb={} path=\"{}{}{}\" allowed={}", net::http::percent_encode(user.name),
-               r.method, r.path, r.query.empty() ? "" : "?", r.query, x->allowed.has_value());
+  spdlog::info("inspector: audit user=\"{}\" verb={} path={:?} allowed={}", net::http::percent_encode(user.name),
+               r.method, r.path + (r.query.empty() ? "" : "?") + r.query, x->allowed.has_value());
   if (!x->allowed) return reject(*x, x->allowed.error());
   route(state, x, user, *path, std::string(net::http::first(net::http::parse_query(r.query), "node")), false);
 }

@@ -10,6 +10,7 @@
 #include "policies/framework/health/problems/credential_providers_invalid.hpp"
 #include "policies/framework/health/problems/dns_settings_ignored.hpp"
 #include "policies/framework/health/problems/events_dropped.hpp"
+#include "policies/framework/health/problems/external_name_not_resolved.hpp"
 #include "policies/framework/health/problems/garbage_collection_failing.hpp"
 #include "policies/framework/health/problems/informer_stale.hpp"
 #include "policies/framework/health/problems/ingress_proxy_failed.hpp"
@@ -66,6 +67,7 @@ const std::string_view reasons_with_quotes[] = {
     cni_configuration_invalid.reason,
     iscsi_logout_failed.reason,
     dns_settings_ignored.reason,
+    external_name_not_resolved.reason,
     actor_crashed.reason,
     actor_keeps_failing.reason,
     object_skipped.reason,
