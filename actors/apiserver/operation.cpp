@@ -1,4 +1,5 @@
 #include "actors/apiserver/operation.hpp"
+#include "actors/apiserver/request_limits.hpp"
 #include "actors/framework/base/completion.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
@@ -130,8 +131,9 @@ api::result<api::json::object> decode_body(const server_context& context, operat
   if (!validation) return api::failure(validation.error());
   auto format = schema::parse_content_type(c.content_type);
   if (!format) return api::failure(format.error());
-  auto decoded = type->custom ? schema::decode_custom(*format, c.body, *op.type, *validation)
-                              : schema::decode(*format, c.body, kind, *validation, {}, *context.env->types());
+  const auto limits = request_decode_limits(context);
+  auto decoded = type->custom ? schema::decode_custom(*format, c.body, *op.type, *validation, limits)
+                              : schema::decode(*format, c.body, kind, *validation, limits, *context.env->types());
   if (!decoded) return api::failure(decoded.error());
   op.notes.warnings = std::move(decoded->warnings);
   // A scale, an eviction or a binding does not pass through the write stage that does this for objects.

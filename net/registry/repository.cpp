@@ -6,6 +6,7 @@
 #include "policies/api/json.hpp"
 #include "policies/runtime/interface/registry_response.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/json_size.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <boost/json.hpp>
@@ -295,6 +296,7 @@ answer<std::string> repository::fetch_token(server& at, const oci::challenge& be
   if (refreshes && !text && text.error().what == kind::denied)
     if (auto second = request_token(at, basic)) text = std::move(second);
   if (!text) return refuse(text.error().what, frame + text.error().text);
+  if (troupe::text::count_json_values(*text) > troupe::text::registry_json_values_max) text->clear();
   auto document = api::parse_or_null(*text);
   if (auto* object = document.if_object())
     for (auto* name : {"token", "access_token"})

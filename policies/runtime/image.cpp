@@ -1,6 +1,7 @@
 #include "policies/runtime/image.hpp"
 #include "policies/api/image_reference.hpp"
 #include "policies/api/json.hpp"
+#include "policies/text/json_size.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <boost/algorithm/string/predicate.hpp>
@@ -16,7 +17,13 @@ namespace json = api::json;
 
 namespace {
 
+error_or<> check_value_count(std::string_view json_text, std::string_view what) {
+  if (text::count_json_values(json_text) <= text::registry_json_values_max) return {};
+  return failure(fmt::format("the {} has more than {} JSON values", what, text::registry_json_values_max));
+}
+
 error_or<json::value> document(std::string_view text, std::string_view what) {
+  if (auto counted = check_value_count(text, what); !counted) return tl::unexpected(counted.error());
   auto value = api::parse_or_null(text);
   if (!value.is_object()) return failure("the " + std::string(what) + " is not a JSON object");
   // Otherwise the registry's Content-Type would decide which image a digest names.
@@ -112,6 +119,8 @@ error_or<config_document> parse_config(std::string_view text) {
 }
 
 error_or<std::vector<saved_image>> parse_saved(std::string_view text) {
+  if (auto counted = check_value_count(text, "archive's manifest.json"); !counted)
+    return tl::unexpected(counted.error());
   auto doc = api::parse_or_null(text);
   if (!doc.is_array()) return failure("manifest.json of the archive is not a JSON list");
   std::vector<saved_image> out;

@@ -1,4 +1,5 @@
 #include "actors/apiserver/handlers/remove.hpp"
+#include "actors/apiserver/request_limits.hpp"
 #include "policies/api/schema/decode.hpp"
 #include "policies/apiserver/pipeline/query_options.hpp"
 #include "policies/apiserver/strategy/deletion.hpp"
@@ -51,14 +52,16 @@ api::result<api::json::object> delete_options_of(const worker_env& env, const op
   if (!c.body.empty()) {
     auto format = schema::parse_content_type(c.content_type);
     if (!format) return api::failure(format.error());
-    auto decoded = schema::decode(*format, c.body, {"", "v1", "DeleteOptions"}, schema::field_validation::ignore);
+    const auto limits = request_decode_limits(env.config());
+    auto decoded =
+        schema::decode(*format, c.body, {"", "v1", "DeleteOptions"}, schema::field_validation::ignore, limits);
     // The options may be those of any group; generated clients name that of their custom resource.
     if (!decoded)
       if (auto own = schema::decode(*format, c.body, {op->type->gvk.group, op->type->gvk.version, "DeleteOptions"},
-                                    schema::field_validation::ignore, {}, *env.types()))
+                                    schema::field_validation::ignore, limits, *env.types()))
         decoded = std::move(own);
     if (!decoded)
-      if (auto other = schema::decode_any(*format, c.body, schema::field_validation::ignore);
+      if (auto other = schema::decode_any(*format, c.body, schema::field_validation::ignore, limits);
           other && api::string_at(other->body, {"kind"}) == "DeleteOptions")
         decoded = std::move(other);
     if (!decoded) return api::failure(unreadable_options(decoded.error()));

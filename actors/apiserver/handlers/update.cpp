@@ -1,4 +1,5 @@
 #include "actors/apiserver/handlers/update.hpp"
+#include "actors/apiserver/request_limits.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/api/document_memory.hpp"
 #include "policies/api/schema/decode.hpp"
@@ -32,11 +33,12 @@ void overwrite_cached_object(const api::object& cached, const api::json::object&
   const_cast<api::json::object&>(cached.body()) = body;
 }
 
-api::result<api::json::object> patched(const operation_ptr& op, const api::object& before) {
+api::result<api::json::object> patched(const worker_env& env, const operation_ptr& op, const api::object& before) {
   auto& c = *op->what;
   auto* type = op->sub && op->sub->type ? op->sub->type : op->type->type;
-  auto done = policies::pipeline::apply_patch(c.content_type, c.body, before, *type,
-                                              op->sub ? op->sub->kind : op->type->gvk, query(c, "fieldValidation"));
+  auto done =
+      policies::pipeline::apply_patch(c.content_type, c.body, before, *type, op->sub ? op->sub->kind : op->type->gvk,
+                                      query(c, "fieldValidation"), request_decode_limits(env.config()));
   if (!done) return api::failure(done.error());
   op->notes.warnings = std::move(done->warnings);
   return std::move(done->body);
@@ -46,18 +48,22 @@ policies::managed_fields::author author_of(const operation& op, api::time_point 
   return {op.manager, op.sub ? op.sub->name : std::string(), now};
 }
 
-api::result<policies::pipeline::patched> apply_once(const operation& op, const object_handle& current,
-                                                    api::time_point now, conversion_cache* conversions) {
+api::result<policies::pipeline::patched> apply_once(const worker_env& env, const operation& op,
+                                                    const object_handle& current, conversion_cache* conversions) {
   const auto& c = *op.what;
-  const policies::pipeline::apply_request request{author_of(op, now), c.body, query(c, "fieldValidation"),
-                                                  policies::pipeline::flag(c.query, "force"), conversions};
+  const policies::pipeline::apply_request request{author_of(op, env.now()),
+                                                  c.body,
+                                                  query(c, "fieldValidation"),
+                                                  policies::pipeline::flag(c.query, "force"),
+                                                  conversions,
+                                                  request_decode_limits(env.config())};
   if (op.sub && op.sub->name == "scale") return policies::pipeline::apply_scale(request, *op.type, *current);
   return policies::pipeline::apply_configuration(request, *op.type, current ? &current->body() : nullptr);
 }
 
 api::result<api::json::object> scaled(const worker_env& env, const operation_ptr& op, const api::object& current) {
   const bool patches = op->what->what == verb::patch;
-  auto scale = patches ? patched(op, *api::object::make(strategy::scale_of(current, op->type->scale())))
+  auto scale = patches ? patched(env, op, *api::object::make(strategy::scale_of(current, op->type->scale())))
                        : decode_body(env.config(), *op);
   if (!scale) return scale;
   auto errors = validation::validate_scale(*scale);
@@ -108,7 +114,7 @@ task<> update_handler::patch(operation_ptr op) {
   if (!current) co_return op->fail_not_found();
   auto served =
       op->type->convert ? api::object::make(policies::pipeline::to_served(*op->type, *current)) : current.pointer();
-  auto body = patched(op, *served);
+  auto body = patched(env_, op, *served);
   if (!body) co_return op->fail(body.error());
   if (active(bug::reused_snapshot)) overwrite_cached_object(*current, *body);
   replace(op, current, policies::pipeline::to_stored(*op->type, std::move(*body)));
@@ -141,11 +147,11 @@ task<api::result<api::json::object>> update_handler::merge_configuration(operati
   std::unique_ptr<conversion_cache> conversions;
   if (current && has_converted_managers(*op->type, *current))
     conversions = std::make_unique<conversion_cache>(env_.types(), op->type, current.pointer());
-  auto merged = apply_once(*op, current, env_.now(), conversions.get());
+  auto merged = apply_once(env_, *op, current, conversions.get());
   while (conversions && conversions->missing()) {
     const auto converted = co_await reader_.convert_missing(*conversions);
     if (!converted) co_return api::failure(converted.error());
-    merged = apply_once(*op, current, env_.now(), conversions.get());
+    merged = apply_once(env_, *op, current, conversions.get());
   }
   if (!merged) co_return api::failure(merged.error());
   op->notes.warnings = std::move(merged->warnings);

@@ -1,4 +1,5 @@
 #include "actors/apiserver/handlers/write.hpp"
+#include "actors/apiserver/request_limits.hpp"
 #include "actors/framework/base/time_zones.hpp"
 #include "net/certificates/certificate.hpp"
 #include "policies/text/base64.hpp"
@@ -44,6 +45,7 @@ write::write(operation_ptr o, object_handle before, api::json::object b, const a
                            .manager = op->owners_noted ? std::string() : op->manager,
                            .disabled_plugins = env.config().disabled_admission_plugins,
                            .profile = &env.config().profile,
-                           .tolerations = env.config().tolerations} {}
+                           .tolerations = env.config().tolerations,
+                           .weight_max = object_weight_max(env.config())} {}
 
 } // namespace troupe::actors::apiserver

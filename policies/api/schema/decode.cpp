@@ -207,11 +207,11 @@ api::result<decoded> decode(body_format format, std::string_view bytes, const ap
 }
 
 api::result<decoded> decode_custom(body_format format, std::string_view bytes, const descriptor& expected,
-                                   field_validation validation) {
+                                   field_validation validation, const decode_limits& limits) {
   if (format == body_format::protobuf)
     return api::failure(api::unsupported_media_type("the body of the request was in an unknown format - accepted media "
                                                     "types include: application/json, application/yaml"));
-  return decode_request({format, bytes, &expected.gvk, validation, {}, registry::builtin(), expected.type});
+  return decode_request({format, bytes, &expected.gvk, validation, limits, registry::builtin(), expected.type});
 }
 
 api::result<decoded> decode_any(body_format format, std::string_view bytes, field_validation validation,

@@ -54,7 +54,7 @@ struct decoded {
 
 /// The same for a custom resource. Its kind is left to validation.
 [[nodiscard]] api::result<decoded> decode_custom(body_format format, std::string_view bytes, const descriptor& expected,
-                                                 field_validation validation);
+                                                 field_validation validation, const decode_limits& limits = {});
 
 /// Decodes a body of any kind that the registry knows, as options of a delete or objects of a List.
 [[nodiscard]] api::result<decoded> decode_any(body_format format, std::string_view bytes, field_validation validation,

@@ -12,6 +12,7 @@
 #include "policies/api/schema/yaml_reader.hpp"
 #include "policies/apiserver/managed_fields/configuration.hpp"
 #include "policies/text/error.hpp"
+#include "policies/text/json_size.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
@@ -143,7 +144,7 @@ api::result<void> check_patch_type(std::string_view content_type) {
 
 api::result<patched> apply_patch(std::string_view content_type, std::string_view patch, const api::object& before,
                                  const schema::type_info& type, const api::group_version_kind& kind,
-                                 std::string_view field_validation) {
+                                 std::string_view field_validation, const schema::decode_limits& limits) {
   if (auto ok = check_patch_type(content_type); !ok) return api::failure(ok.error());
   auto media_type = media_type_of(content_type);
   if (type.custom && media_type == strategic_patch_type)
@@ -152,11 +153,15 @@ api::result<patched> apply_patch(std::string_view content_type, std::string_view
         "application/merge-patch+json, application/apply-patch+yaml"));
   auto validation = schema::parse_field_validation(field_validation);
   if (!validation) return api::failure(validation.error());
-  auto document = read_patch(media_type, patch, *validation);
+  auto document = read_patch(media_type, patch, *validation, limits);
   if (!document) return api::failure(document.error());
   const bool same_spec = spares_spec(document->value, before, type);
   auto result = merged(media_type, seen_by_patch(before, patch, same_spec), document->value, type);
   if (!result) return api::failure(result.error());
+  // The operation `copy` can multiply the values of a small patch.
+  if (media_type == json_patch_type && result->is_object() &&
+      text::json_weight(result->get_object()) > limits.values_max + text::json_weight(before.body()))
+    return api::failure(api::request_entity_too_large("the patch adds too many values"));
   if (auto ok = keep_kind(media_type, *result, kind); !ok) return api::failure(ok.error());
   auto conformed = schema::conform(*result, type);
   const bool strategic = media_type == strategic_patch_type;
@@ -217,15 +222,14 @@ std::vector<std::string> strict_errors_of(std::string_view media_type, const sch
 
 } // namespace
 
-api::result<patch_document> read_patch(std::string_view media_type, std::string_view text,
-                                       field_validation validation) {
+api::result<patch_document> read_patch(std::string_view media_type, std::string_view text, field_validation validation,
+                                       const schema::decode_limits& limits) {
   const bool strategic = media_type == strategic_patch_type, merges = media_type == merge_patch_type;
   const bool looks = validation != field_validation::ignore;
   auto refuse = [&](const std::string& why) {
     if (merges && !looks) return api::failure(api::bad_request("Invalid JSON Patch"));
     return api::failure(api::bad_request(looks && !strategic ? "error decoding patch: " + why : why));
   };
-  const schema::decode_limits limits;
   if (text.size() > limits.bytes_max)
     return api::failure(api::request_entity_too_large(fmt::format("limit is {}", limits.bytes_max)));
   schema::document_tree tree;
@@ -252,9 +256,8 @@ struct read_configuration {
   std::vector<std::string> duplicates; ///< what Go says of keys that are there twice
 };
 
-api::result<read_configuration> read(std::string_view text) {
+api::result<read_configuration> read(std::string_view text, const schema::decode_limits& limits) {
   schema::document_tree tree;
-  const schema::decode_limits limits;
   if (text.size() > limits.bytes_max)
     return api::failure(api::request_entity_too_large(fmt::format("limit is {}", limits.bytes_max)));
   read_configuration out;
@@ -294,7 +297,7 @@ bool is_server_side_apply(std::string_view content_type) noexcept {
 
 api::result<patched> apply_configuration(const apply_request& request, const schema::descriptor& type,
                                          const json::object* live) {
-  auto config = read(request.configuration);
+  auto config = read(request.configuration, request.limits);
   if (!config) return api::failure(config.error());
   return finish(
       managed_fields::apply_configuration(request.by, type, live, config->document, request.force, request.conversions),
@@ -303,7 +306,7 @@ api::result<patched> apply_configuration(const apply_request& request, const sch
 
 api::result<patched> apply_scale(const apply_request& request, const schema::descriptor& type,
                                  const api::object& live) {
-  auto config = read(request.configuration);
+  auto config = read(request.configuration, request.limits);
   if (!config) return api::failure(config.error());
   auto kind = api::group_version_kind::parse(api::string_at(config->document, {"apiVersion"}),
                                              api::string_at(config->document, {"kind"}));

@@ -24,7 +24,8 @@ struct patched {
 /// decoded body. 415 for another content type, 400 or 422 in Kubernetes' words for a patch that does not apply.
 [[nodiscard]] api::result<patched> apply_patch(std::string_view content_type, std::string_view patch,
                                                const api::object& before, const schema::type_info& type,
-                                               const api::group_version_kind& kind, std::string_view field_validation);
+                                               const api::group_version_kind& kind, std::string_view field_validation,
+                                               const schema::decode_limits& limits = {});
 
 inline constexpr std::string_view json_patch_type = "application/json-patch+json";
 inline constexpr std::string_view merge_patch_type = "application/merge-patch+json";
@@ -39,7 +40,8 @@ struct patch_document {
 /// Reads the body of a patch of that media type. 400 in the words that kube-apiserver has for it, which also depend on
 /// whether it looks at the fields.
 [[nodiscard]] api::result<patch_document> read_patch(std::string_view media_type, std::string_view text,
-                                                     schema::field_validation validation);
+                                                     schema::field_validation validation,
+                                                     const schema::decode_limits& limits = {});
 
 /// The content type of server-side apply.
 [[nodiscard]] bool is_server_side_apply(std::string_view content_type) noexcept;
@@ -51,6 +53,7 @@ struct apply_request {
   std::string_view field_validation;
   bool force = false;
   managed_fields::conversion_cache* conversions = nullptr;
+  schema::decode_limits limits{};
 };
 
 /// The stored version of the object after the apply; `live` is null for a new one. The owners of its fields are

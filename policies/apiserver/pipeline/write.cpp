@@ -8,6 +8,7 @@
 #include "policies/apiserver/warnings/warnings.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include "policies/text/duration.hpp"
+#include "policies/text/json_size.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <iterator>
@@ -169,6 +170,16 @@ api::result<void> begin_update(const write_context& ctx, json::object& metadata,
   return {};
 }
 
+/// An object that a host with more memory has stored can still be edited and finalized.
+api::result<void> check_weight(const write_context& ctx, const json::object& body, const api::object* old) {
+  constexpr std::size_t edit_weight = 256;
+  const auto weight = text::json_weight(body);
+  if (weight <= ctx.weight_max || (old && weight <= text::json_weight(old->body()) + edit_weight)) return {};
+  return api::failure(api::request_entity_too_large(
+      "the object has too many fields and list items for the memory of this API server; split it, or give the node "
+      "more memory"));
+}
+
 void set_defaults(const write_context& ctx, json::object& body) {
   if (auto fill = kind_of(ctx).defaults) fill(body);
 }
@@ -202,6 +213,7 @@ api::result<void> take_namespace(const schema::descriptor& type, std::string_vie
 }
 
 api::result<void> begin(const write_context& ctx, json::object& body, const api::object* old) {
+  if (auto ok = check_weight(ctx, body, old); !ok) return ok;
   drop_double_owners(ctx, body);
   auto& metadata = api::ensure_object(body, {"metadata"});
   if (auto ok = old ? begin_update(ctx, metadata, *old) : begin_create(ctx, metadata); !ok) return ok;

@@ -34,6 +34,7 @@ struct write_context {
   std::span<const std::string> disabled_plugins{};
   const hardening* profile = nullptr;
   admission::toleration_defaults tolerations{};
+  std::size_t weight_max = SIZE_MAX; ///< See `text::json_weight`.
   /// The write as admission sees it, made by the first step that asks it; the steps of a write come one after another.
   mutable std::optional<admission::request> asked = {};
 };

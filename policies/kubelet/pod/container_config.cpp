@@ -66,10 +66,10 @@ error_or<> expand_command_line(corev1::pod pod, corev1::container container, oci
   for (auto [written, words] : {std::pair{container.command(), &config.command}, {container.args(), &config.args}})
     for (auto word : written) {
       auto expanded = expand(word, lookup, bytes_left);
-      if (!expanded)
+      if (!expanded || expanded->size() + expansion_overhead_bytes > bytes_left)
         return failure(
             fmt::format("command and args are larger than the limit of {} bytes", expansion_limit(pod)));
-      bytes_left -= expanded->size();
+      bytes_left -= expanded->size() + expansion_overhead_bytes;
       words->push_back(std::move(*expanded));
     }
   return {};

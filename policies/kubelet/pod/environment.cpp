@@ -159,7 +159,7 @@ struct builder {
   }
 
   error_or<> set(std::string_view name, std::string value) {
-    const auto bytes = name.size() + value.size();
+    const auto bytes = name.size() + value.size() + expansion_overhead_bytes;
     if (bytes > bytes_left) return too_large(name);
     bytes_left -= bytes;
     const auto [position, fresh] = positions.emplace(name, out.variables.size());

@@ -18,6 +18,9 @@ using variable_lookup = std::function<std::optional<std::string_view>(std::strin
 /// most that Linux ever passes to a process, or an equal share of 64 MiB if that is less.
 [[nodiscard]] std::size_t expansion_limit(corev1::pod pod);
 
+/// What each argument or variable counts besides its text, for its copies on the way to the OCI runtime
+inline constexpr std::size_t expansion_overhead_bytes = 256;
+
 /// Replaces each $(NAME) by its value. Unknown names stay as they are written, `$$` becomes `$`, and a `$(` without `)`
 /// stays (core/v1 Container: command, args, env). Returns nothing as soon as the result exceeds `bytes_max`.
 [[nodiscard]] std::optional<std::string> expand(std::string_view text, const variable_lookup& lookup,

@@ -1,6 +1,7 @@
 #include "policies/runtime/interface/registry_response.hpp"
 #include "policies/api/json.hpp"
 #include "policies/text/encoding.hpp"
+#include "policies/text/json_size.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 
@@ -22,6 +23,7 @@ std::optional<std::chrono::milliseconds> retry_delay(const failed_attempt& attem
 
 std::string server_message(std::string_view body) {
   constexpr std::size_t length_max = 1024;
+  if (text::count_json_values(body) > text::registry_json_values_max) return {};
   const auto document = api::parse_or_null(body);
   const auto* errors = api::array_at(document, {"errors"});
   if (!errors) return {};

@@ -18,6 +18,15 @@ const std::string config_text = R"({"architecture":"amd64","config":{"Cmd":["sh"
   "WorkingDir":"/w","User":"web","StopSignal":"SIGINT","Volumes":{"/v":{}}},"rootfs":{"type":"layers","diff_ids":[")" +
                                 a + R"("]}})";
 
+TEST(image, a_configuration_with_too_many_values_is_rejected) {
+  std::string text = R"({"config":{"Env":[)";
+  for (int i = 0; i < 60'000; ++i)
+    text += R"("",)";
+  const auto config = parse_config(text + R"(""]}})");
+  ASSERT_FALSE(config);
+  EXPECT_EQ(config.error().message(), "the image configuration has more than 50000 JSON values");
+}
+
 TEST(image, documents_are_read) {
   auto index = parse_index(index_text);
   ASSERT_TRUE(index) << index.error();

@@ -42,6 +42,25 @@ struct write_test : testing::Test {
   static api::json::object body(std::string_view text) { return api::json::parse(text).as_object(); }
 };
 
+TEST_F(write_test, an_object_with_too_many_values_cannot_be_created_or_grow) {
+  const auto with_keys = [](int count) {
+    auto out = body(R"({"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"x","namespace":"a"},"data":{}})");
+    for (int i = 0; i < count; ++i)
+      out["data"].as_object()[std::to_string(i)] = "";
+    return out;
+  };
+  const auto status_of = [&](int count, const api::object_ptr& old) {
+    auto limited = context("a", old ? "x" : "");
+    limited.weight_max = 1000;
+    const auto result = prepared(limited, with_keys(count), old.get());
+    return result ? 200 : result.error().code;
+  };
+  EXPECT_EQ(status_of(900, nullptr), 200);
+  EXPECT_EQ(status_of(1100, nullptr), 413);
+  EXPECT_EQ(status_of(2001, api::object::make(with_keys(2000))), 200);
+  EXPECT_EQ(status_of(3000, api::object::make(with_keys(2000))), 413);
+}
+
 TEST_F(write_test, a_create_gets_its_system_fields) {
   auto made =
       prepared(context("a"), body(R"({"kind":"ConfigMap","apiVersion":"v1","metadata":{"generateName":"x-"}})"));
