@@ -62,7 +62,9 @@ class Observer:
     def writes(self):
         with contextlib.closing(self.fleet.api(self.host, seconds=20)) as api:
             patch = {"metadata": {"labels": {"round": str(self.rounds)}}}
-            return api.request("PATCH", "/api/v1/namespaces/default/services/shop", patch, "application/merge-patch+json")[0] == 200
+            return (
+                api.request("PATCH", "/api/v1/namespaces/default/services/shop", patch, "application/merge-patch+json")[0] == 200
+            )
 
     def look(self):
         self.rounds += 1
@@ -71,7 +73,9 @@ class Observer:
         disk = shutil.disk_usage(self.host.data)
         self.peak_disk = max(self.peak_disk, disk.used >> 20)
         expect(disk.free > disk.total // 20, "the disk has reached the eviction threshold")
-        customer = self.host.call("curl", "-sf", "-m20", "--noproxy", "*", "-H", "Host: shop.test", f"http://{self.host.address}/")
+        customer = self.host.call(
+            "curl", "-sf", "-m20", "--noproxy", "*", "-H", "Host: shop.test", f"http://{self.host.address}/"
+        )
         try:
             expect_equal(self.shop_pods(), self.pods)
             self.failures += not (self.writes() and customer.returncode == 0)

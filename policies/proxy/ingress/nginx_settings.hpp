@@ -16,17 +16,17 @@ struct auth_server {
 
 /// The meaning of the ingress-nginx annotations of one Ingress.
 struct nginx_settings {
-  http_routes::backend backend;        ///< the pattern for its backends, without endpoints
-  http_routes::route_options options;  ///< without the parts that depend on the host or the path
-  bool regex = false;                  ///< `use-regex`
-  bool tls_redirect = false;           ///< for hosts that have a certificate
-  bool www_redirect = false;           ///< `from-to-www-redirect`
-  bool wants_client_auth = false;      ///< also if `options.client` could not be read
-  bool disabled = false;               ///< all requests get the status 503
-  bool oversized = false;              ///< it is disabled, and its paths are not regular expressions
-  std::vector<std::string> aliases;    ///< `server-alias`
-  std::string fallback_service;        ///< `default-backend`
-  http_routes::text_template app_root; ///< where "/" redirects to
+  http_routes::backend backend;                   ///< the pattern for its backends, without endpoints
+  http_routes::route_options options;             ///< without the parts that depend on the host or the path
+  bool regex = false;                             ///< `use-regex`
+  bool tls_redirect = false;                      ///< for hosts that have a certificate
+  bool www_redirect = false;                      ///< `from-to-www-redirect`
+  bool wants_client_auth = false;                 ///< also if `options.client` could not be read
+  bool disabled = false;                          ///< all requests get the status 503
+  bool oversized = false;                         ///< it is disabled, and its paths are not regular expressions
+  std::vector<std::string> aliases;               ///< `server-alias`
+  std::string fallback_service;                   ///< `default-backend`
+  http_routes::text_template app_root;            ///< where "/" redirects to
   std::vector<http_routes::path_rule> host_rules; ///< of `server-snippet`, which are in `options` too
   auth_server auth;
   std::vector<std::pair<std::string, std::string>> problems; ///< reasons and messages of events
