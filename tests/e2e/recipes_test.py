@@ -32,10 +32,10 @@ def test_a_copy_of_the_local_path_class_gives_a_writable_volume(k):
     k.apply(
         kind | {"provisioner": "rancher.io/local-path", "volumeBindingMode": "WaitForFirstConsumer"},
         claim | {"spec": request},
-        pod("app", spec=spec, volumeMounts=[{"name": "v", "mountPath": "/v"}]),
+        pod("writer", spec=spec, volumeMounts=[{"name": "v", "mountPath": "/v"}]),
     )
     try:
-        k.ready("app", seconds=60)
-        k.run("exec", "app", "--", "touch", "/v/file")
+        k.ready("writer", seconds=60)
+        k.run("exec", "writer", "--", "touch", "/v/file")
     finally:
         k.run("delete", "storageclass", k.namespace)
