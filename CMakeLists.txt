@@ -60,7 +60,7 @@ troupe_library(hot_actors ACTORS SOURCES ${hot_actors} EXCEPT ${cold_apiserver} 
 troupe_library(actors ACTORS COLD SOURCES actors ${cold_apiserver} EXCEPT ${hot_actors}
   SEPARATE actors/runtime/embedded/pause.cpp actors/kubelet/volumes/project_quota.cpp actors/process/version.cpp
            actors/runtime/embedded/container_log_writer.cpp
-  LINKS hot_actors policies storage restic net net_adapters net_grpc troupe_caf troupe_libarchive isal)
+  LINKS hot_actors policies storage restic net net_adapters net_grpc troupe_caf troupe_libarchive isal zstd)
 
 # The commands that need no actors, so that their tests can run under sanitizers.
 set(plain_tools tools/bench tools/chaos/report tools/client tools/options)

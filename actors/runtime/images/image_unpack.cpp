@@ -1,5 +1,6 @@
 #include "actors/runtime/images/image_store.hpp"
 #include "actors/runtime/images/layer_store.hpp"
+#include "actors/runtime/images/zstd_blocks.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/owned/directory.hpp"
 #include "net/process/fd.hpp"
@@ -302,8 +303,10 @@ struct plain_source {
 
   unpack_guard::meter& meter;
   block_source packed, unzip;
-  reader filter; ///< for all compressions but gzip, which is by far the most frequent
+  std::shared_ptr<void> decoder_turn;
+  reader filter; ///< for the compressions that OCI images do not use
   net::registry::digester plain;
+  std::string start;
   std::string_view first; ///< looked at and not used yet
   bool pads = false;      ///< fills up the last block, which `umoci insert` leaves short and Go's reader takes so
   std::size_t given = 0;
@@ -326,16 +329,30 @@ struct plain_source {
 
   error_or<> open(block_source from) {
     packed = std::move(from);
-    auto begin = packed();
-    if (!begin) return tl::unexpected(begin.error());
-    first = *begin;
+    // The first block can be shorter than the longest magic number.
+    for (constexpr std::size_t magic_bytes = 6; start.size() < magic_bytes;) {
+      const auto block = packed();
+      if (!block) return tl::unexpected(block.error());
+      if (block->empty()) break;
+      start += *block;
+    }
+    first = start;
     if (first.starts_with("\x1f\x8b")) {
       unzip = unzipped([this] { return next_packed(); });
       return {};
     }
+    const auto check = [this] { return meter.add(0); };
+    if (starts_with_zstd(first)) {
+      unzip = zstd_blocks([this] { return next_packed(); }, check);
+      return {};
+    }
+    if (first.starts_with("\xfd\x37zXZ")) {
+      auto turn = wait_for_large_decoder(check);
+      if (!turn) return tl::unexpected(turn.error());
+      decoder_turn = std::move(*turn);
+    }
     filter.reset(archive_read_new());
     // Not all filters: for some the library starts programs that it looks up by name.
-    archive_read_support_filter_zstd(filter.get());
     archive_read_support_filter_xz(filter.get());
     archive_read_support_filter_bzip2(filter.get());
     archive_read_support_format_raw(filter.get());
