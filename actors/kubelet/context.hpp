@@ -101,6 +101,8 @@ struct node_context {
   std::shared_ptr<probe_pauses> paused_probes = std::make_shared<probe_pauses>();
   /// The volume content that pods have sent to the disk actor and that is not written yet
   std::shared_ptr<std::atomic<std::size_t>> unwritten_bytes = std::make_shared<std::atomic<std::size_t>>(0);
+  /// See `environment_reservation`.
+  std::shared_ptr<std::atomic<std::size_t>> environment_bytes = std::make_shared<std::atomic<std::size_t>>(0);
   std::shared_ptr<ingress_port_guard> ingress_ports = std::make_shared<ingress_port_guard>();
   std::shared_ptr<offline_flags> offline = std::make_shared<offline_flags>();
   std::shared_ptr<metrics::histogram> pod_starts = metrics::instruments::instance().measure(

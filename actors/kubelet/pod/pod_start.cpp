@@ -19,6 +19,7 @@
 #include "actors/kubelet/standard_directory.hpp"
 #include "policies/kubelet/pod/container_config.hpp"
 #include "policies/kubelet/pod/environment.hpp"
+#include "policies/kubelet/pod/expansion.hpp"
 #include "policies/kubelet/pod/resize.hpp"
 #include "policies/runtime/interface/log_limits.hpp"
 #include "policies/text/error.hpp"
@@ -238,7 +239,24 @@ private:
     auto environment = checked(node::environment_of(*context_.pod, spec(), source, context_.facts()));
     for (const auto& text : environment.complaints)
       context_.event(true, "InvalidEnvironmentVariableNames", text);
+    reserve_environment(environment.variables, {}, {});
     inputs_.env = std::move(environment.variables);
+  }
+
+  void reserve_environment(const std::vector<std::pair<std::string, std::string>>& variables,
+                           const std::vector<std::string>& command, const std::vector<std::string>& args) const {
+    std::size_t bytes = (variables.size() + command.size() + args.size()) * node::expansion_overhead_bytes;
+    for (const auto& [name, value] : variables)
+      bytes += name.size() + value.size();
+    for (const auto* words : {&command, &args})
+      for (const auto& word : *words)
+        bytes += word.size();
+    const auto limit = context_.ctx->env->memory()->share(32, std::size_t{8} << 20, SIZE_MAX);
+    if (context_.environments.resize(context_.ctx->environment_bytes, limit, name_, bytes)) return;
+    throw failed(config_error,
+                 fmt::format("the environments and command lines of this node's pods would exceed {} MiB; mount large "
+                             "values as files, or set enableServiceLinks to false",
+                             limit >> 20));
   }
 
   task<> resolve_mounts(const std::vector<node::volume_place>& places) {
@@ -332,7 +350,9 @@ private:
     const auto container = node::container_named(*pod, name_);
     if (container.spec) record().resources = container.spec.resources().document();
     record().pod_resources = corev1::pod(*pod).spec().resources().document();
-    return checked(node::container_config_of(*pod, container, std::move(inputs_)));
+    auto config = checked(node::container_config_of(*pod, container, std::move(inputs_)));
+    reserve_environment(config.env, config.command, config.args);
+    return config;
   }
 
   /// One exited run is kept for its log. This removes the run before it.
