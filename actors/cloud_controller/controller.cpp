@@ -12,6 +12,7 @@
 #include "policies/cloud_controller/instance.hpp"
 #include "policies/framework/health/problems/balancer_sync_failing.hpp"
 #include "policies/framework/health/problems/cloud_sync_failing.hpp"
+#include "policies/framework/outside_text.hpp"
 #include <spdlog/spdlog.h>
 
 /// The loop: informers fill the queue, tasks ask the provider and write what it says.
@@ -147,7 +148,9 @@ void controller_state::done(const work_item& t, std::optional<api::duration> aga
 void controller_state::retry(const work_item& t, std::string_view why) {
   if (why != last_failure && !why.empty()) {
     last_failure = why;
-    spdlog::warn("cloud: retrying key=\"{}\" error={}", t.key.text(), api::json::serialize(api::json::string(why)));
+    // The error can be a webhook's message about a tenant's Service.
+    const auto cause = policies::outside_text::from_tenants(policies::secrecy::none, why);
+    spdlog::warn("cloud: retrying key=\"{}\" error={:?}", t.key.text(), cause.shown_to(policies::audience::node_log()));
   }
   problems.raise(t.what == work_item::kind::balancer ? health::balancer_sync_failing : health::cloud_sync_failing,
                  t.subject(), std::string(why.empty() ? "another client keeps changing the object" : why));

@@ -112,10 +112,15 @@ struct restricted_text_finder {
   }
 
   void operator()(const logs_query& /*query*/) const {
-    for (auto& line : mutable_items(report, "lines"))
-      if (const auto start = api::string_at(line, {"message"}).find(outside_text::log_marker);
-          start != std::string_view::npos)
-        add(mutable_member(line, "message"), {all_secrets_permission()}, start);
+    for (auto& line : mutable_items(report, "lines")) {
+      // An error can quote any object, also where the line's author has not marked it.
+      const auto message = api::string_at(line, {"message"});
+      constexpr std::string_view error_field = " error=";
+      const auto error = message.find(error_field);
+      const auto start = std::min(message.find(outside_text::log_marker),
+                                  error == std::string_view::npos ? error : error + error_field.size());
+      if (start != std::string_view::npos) add(mutable_member(line, "message"), {all_secrets_permission()}, start);
+    }
   }
 };
 

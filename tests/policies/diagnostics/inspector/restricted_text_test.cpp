@@ -53,6 +53,11 @@ TEST(restricted_text_test, a_log_line_is_cut_at_its_outside_text) {
   EXPECT_THAT(shown, testing::AllOf(Not(HasSubstr("marker")), HasSubstr("a: failed (withheld")));
 }
 
+TEST(restricted_text_test, an_unmarked_error_in_a_log_line_is_withheld_too) {
+  const auto shown = report_for_shop({logs_query()}, R"({"lines": [{"message": "a: failed key=b error=marker"}]})");
+  EXPECT_THAT(shown, testing::AllOf(Not(HasSubstr("marker")), HasSubstr("key=b error=(withheld")));
+}
+
 TEST(restricted_text_test, a_malformed_report_has_no_text) {
   auto results = api::json::parse(R"([null, 1, {"problems": 1}, {"problems": [1, {"reason": "ActorCrashed"}]}])");
   EXPECT_TRUE(find_restricted_text({problems_query()}, results.as_array()).empty());
