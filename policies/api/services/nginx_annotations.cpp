@@ -117,7 +117,10 @@ bool is_enforced(std::string_view name, std::string_view value) {
 } // namespace
 
 bool has_unenforced_restriction(const nginx_snippet& snippet) {
-  return std::ranges::any_of(snippet.untranslated, [](const auto& each) { return restricts_access("snippet", each); });
+  const auto restricts = [](const std::string& directive) {
+    return restricts_access("snippet", text::replace_all(directive, "\t", " "));
+  };
+  return snippet.may_block || std::ranges::any_of(snippet.untranslated, restricts);
 }
 
 std::string_view unenforced_access_annotation(const api::object& ingress, enforcement enforced) {
@@ -125,9 +128,10 @@ std::string_view unenforced_access_annotation(const api::object& ingress, enforc
     if (enforced != enforcement::nothing && key.starts_with(nginx_prefix)) {
       const auto name = key.substr(nginx_prefix.size());
       if (is_enforced(name, value)) continue;
-      if (enforced == enforcement::annotations_and_snippets && is_translatable_snippet(name) &&
-          !has_unenforced_restriction(translate_snippet(value)))
+      if (enforced == enforcement::annotations_and_snippets && is_translatable_snippet(name)) {
+        if (has_unenforced_restriction(translate_snippet(value))) return key;
         continue;
+      }
     }
     const auto slash = key.find('/');
     if (slash != key.npos && is_ingress_controller_prefix(key.substr(0, slash)) &&

@@ -192,11 +192,47 @@ bool add_location(std::vector<snippet_rule>& to, const nginx_directive& directiv
   return true;
 }
 
+bool contains_directive(const nginx_directive& directive, bool (*matches)(const nginx_directive&)) {
+  return matches(directive) ||
+         std::ranges::any_of(directive.block, [&](const auto& inner) { return contains_directive(inner, matches); });
+}
+
+bool responds_or_redirects(const nginx_directive& directive) {
+  const auto& words = directive.words;
+  return words.front() == "return" ||
+         (words.front() == "rewrite" && (words.back() == "redirect" || words.back() == "permanent" ||
+                                         (words.size() > 2 && words[2].find("://") != std::string::npos)));
+}
+
+bool returns_error(const nginx_directive& directive) {
+  const auto& words = directive.words;
+  return words.front() == "return" && words.size() > 1 && text::parse_integer<int>(words[1]).value_or(0) >= 400;
+}
+
+/// Such a location never reaches the backend in nginx, whatever it responds. Returns false for another directive.
+bool close_location(std::vector<snippet_rule>& to, const nginx_directive& directive) {
+  const auto pattern = directive.words.front() == "location" ? location_pattern(directive.words) : std::nullopt;
+  if (!pattern || *pattern == "^/" || !contains_directive(directive, responds_or_redirects)) return false;
+  to.push_back({*pattern, 503, {}});
+  return true;
+}
+
+/// Redirects to another host or scheme, and responses to CORS preflight requests, are common and protect nothing.
+bool may_block_requests(const nginx_directive& directive) {
+  if (contains_directive(directive, returns_error)) return true;
+  if (!directive.has_block || !contains_directive(directive, responds_or_redirects)) return false;
+  const auto condition = text::join(directive.words, " ");
+  auto variable = std::string_view(condition).substr(std::min(condition.find('$'), condition.size() - 1) + 1);
+  const auto name = text::take_while(variable, [](char c) { return text::is_alnum(c) || c == '_'; });
+  return directive.words.front() != "if" || (name != "host" && name != "http_host" && name != "scheme" &&
+                                             name != "http_x_forwarded_proto" && name != "request_method");
+}
+
 } // namespace
 
 nginx_snippet translate_snippet(std::string_view snippet) {
   const auto directives = snippet.size() <= snippet_bytes_max ? snippet_parser(snippet).read_block() : std::nullopt;
-  if (!directives) return {{}, {}, {std::string(snippet)}};
+  if (!directives) return {{}, {}, {std::string(snippet)}, snippet.find("return") != snippet.npos};
   nginx_snippet out;
   for (const auto& directive : *directives) {
     const bool has_room = out.rules.size() < snippet_rules_max;
@@ -204,8 +240,10 @@ nginx_snippet translate_snippet(std::string_view snippet) {
       out.response_headers.insert(out.response_headers.end(), headers->begin(), headers->end());
     else if (auto rewrite = well_known_rewrite(directive); rewrite && has_room)
       out.rules.push_back(std::move(*rewrite));
-    else if (!needs_no_translation(directive) && (!has_room || !add_location(out.rules, directive)))
+    else if (!needs_no_translation(directive) && (!has_room || !add_location(out.rules, directive))) {
       out.untranslated.emplace_back(directive.source);
+      if (!has_room || !close_location(out.rules, directive)) out.may_block |= may_block_requests(directive);
+    }
   }
   // As in nginx, rewrites come first, then exact locations, then expressions, and prefixes yield to these.
   std::ranges::stable_sort(out.rules, {}, [](const snippet_rule& rule) {

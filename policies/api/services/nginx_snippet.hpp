@@ -28,6 +28,7 @@ struct nginx_snippet {
   std::vector<snippet_rule> rules; ///< In the order in which they apply
   std::vector<snippet_header> response_headers;
   std::vector<std::string> untranslated; ///< The text of each other directive, or the whole snippet if it is invalid
+  bool may_block = false; ///< One of those can keep requests from the backend with `return` or `rewrite`.
 };
 
 /// `name` is an annotation without its prefix.

@@ -1,4 +1,5 @@
 #include "policies/proxy/ingress/nginx_routes.hpp"
+#include <algorithm>
 
 namespace troupe::policies::ingress {
 
@@ -43,7 +44,7 @@ void nginx_routes::add_host(const api::object_key& ingress, const std::string& h
     if (own->regex || (rewrite && rewrite->target != http_routes::text_template{{std::string(path.path())}}))
       shared.regex_namespaces.insert(ingress.ns);
   }
-  if (!own->host_rules.empty()) shared.rules_from.try_emplace(ingress.ns, ingress);
+  if (!own->host_rules.empty()) shared.rules_from[ingress.ns].insert(ingress);
   if (!own->wants_client_auth) return;
   shared.client_auth_namespaces.insert(ingress.ns);
   if (!shared.client_auth_from) shared.client_auth_from = ingress;
@@ -104,15 +105,24 @@ bool nginx_routes::apply_host_rules(const api::object_key& ingress, const std::s
   const auto shared = hosts_.find(host);
   if (shared == hosts_.end()) return true;
   const auto source = shared->second.rules_from.find(ingress.ns);
-  if (source == shared->second.rules_from.end() || source->second == ingress) return true;
-  const auto& rules = settings_.at(source->second).host_rules;
+  if (source == shared->second.rules_from.end()) return true;
+  std::vector<http_routes::path_rule> rules;
+  for (const auto& other : source->second) {
+    if (other == ingress) continue;
+    const auto& more = settings_.at(other).host_rules;
+    inherited_rules_[ingress] += more.size();
+    if (exceeds_host_rule_limit(ingress)) return false;
+    rules.insert(rules.end(), more.begin(), more.end());
+  }
+  // A rewrite must come before every denial, which could otherwise miss its target.
   to.path_rules.insert(to.path_rules.begin(), rules.begin(), rules.end());
-  return ++routes_with_host_rules_[ingress] <= routes_with_host_rules_max;
+  std::ranges::stable_partition(to.path_rules, [](const auto& rule) { return rule.status == 0; });
+  return true;
 }
 
 bool nginx_routes::exceeds_host_rule_limit(const api::object_key& ingress) const {
-  const auto found = routes_with_host_rules_.find(ingress);
-  return found != routes_with_host_rules_.end() && found->second > routes_with_host_rules_max;
+  const auto found = inherited_rules_.find(ingress);
+  return found != inherited_rules_.end() && found->second > inherited_rules_max;
 }
 
 std::optional<http_routes::backend> nginx_routes::backend_for(const api::object_key& ingress,

@@ -18,10 +18,10 @@ public:
   /// Returns the backend for a route, without endpoints. Returns nothing if the route needs no options.
   [[nodiscard]] std::optional<http_routes::backend> backend_for(const api::object_key& ingress,
                                                                 const http_routes::match& route);
-  /// Whether `backend_for` has disabled routes, because too many would get the rules of another Ingress.
+  /// Whether `backend_for` has disabled routes, because they would get too many rules of other Ingresses.
   [[nodiscard]] bool exceeds_host_rule_limit(const api::object_key& ingress) const;
 
-  static constexpr std::size_t routes_with_host_rules_max = 100;
+  static constexpr std::size_t inherited_rules_max = 1000;
 
 private:
   struct host_settings {
@@ -29,7 +29,7 @@ private:
     std::set<std::string> regex_namespaces; ///< where its paths are regular expressions
     std::optional<api::object_key> client_auth_from;
     std::set<std::string> client_auth_namespaces;
-    std::map<std::string, api::object_key> rules_from; ///< by namespace, the oldest Ingress with `host_rules`
+    std::map<std::string, std::set<api::object_key>> rules_from; ///< by namespace, the Ingresses with `host_rules`
   };
   void add_host(const api::object_key& ingress, const std::string& host, networkingv1::ingress_rule rule);
   /// Returns false if the route must be disabled.
@@ -37,7 +37,7 @@ private:
   /// Returns false if the route must be disabled.
   bool apply_host_rules(const api::object_key& ingress, const std::string& host, http_routes::route_options& to);
 
-  std::map<api::object_key, std::size_t> routes_with_host_rules_;
+  std::map<api::object_key, std::size_t> inherited_rules_; ///< by Ingress, for all its routes
   std::map<api::object_key, nginx_settings> settings_;
   std::map<std::string, host_settings> hosts_;
   std::set<std::string> tls_hosts_;

@@ -400,19 +400,25 @@ void read_canary(annotation_reader& in) {
                            in.string("affinity-canary-behavior") != "legacy"};
 }
 
-void read_snippet(annotation_reader& in, std::string_view name, std::string_view source) {
+void read_snippet(annotation_reader& in, std::string_view name, std::string_view source, std::string_view unenforced) {
   using verb = http_routes::header_change::verb;
   const auto snippet = translate_snippet(source);
   // The control plane may have another release, which translates more.
-  if (has_unenforced_restriction(snippet)) in.out.disable_for_unenforced(std::string(nginx_prefix).append(name));
+  const auto annotation = std::string(nginx_prefix).append(name);
+  if (has_unenforced_restriction(snippet) || unenforced == annotation) {
+    in.out.disable_for_unenforced(annotation);
+    // The restriction may be meant for a path of another Ingress of the host.
+    if (name == "server-snippet") in.out.host_rules.push_back({"^", 503, {}});
+    return;
+  }
   for (const auto& [change, field, value] : snippet.response_headers) {
     const auto kept = change == snippet_header::action::add ? verb::add : verb::set;
     in.out.backend.treats.headers.push_back(
         {change == snippet_header::action::remove ? verb::remove : kept, true, field, value});
   }
   for (const auto& [pattern, status, target] : snippet.rules) {
-    const http_routes::path_rule rule{pattern, status, in.expand(name, encode_url_text(target))};
-    if (rule.target.empty() && !target.empty()) continue;
+    http_routes::path_rule rule{pattern, status, in.expand(name, encode_url_text(target))};
+    if (rule.target.empty() && !target.empty()) rule.status = 503;
     in.out.options.restricted = in.out.options.restricted || status >= 400;
     in.out.options.path_rules.push_back(rule);
     if (name == "server-snippet") in.out.host_rules.push_back(rule);
@@ -460,8 +466,10 @@ void nginx_settings::disable(std::string_view reason, const std::string& cause) 
 }
 
 void nginx_settings::disable_for_unenforced(std::string_view annotation) {
-  disable("AccessControlNotEnforced",
-          fmt::format("the annotation {} may restrict access and the built-in proxy does not enforce it", annotation));
+  disable(
+      "AccessControlNotEnforced",
+      fmt::format("the annotation {} may restrict access and the built-in proxy does not enforce it{}", annotation,
+                  annotation.ends_with("/server-snippet") ? "; this includes the other Ingresses of its hosts" : ""));
 }
 
 std::optional<nginx_settings> read_nginx_settings(const api::object& served, const decoder& decode) {
@@ -490,7 +498,7 @@ std::optional<nginx_settings> read_nginx_settings(const api::object& served, con
   read_canary(in);
   read_aliases(in);
   for (const std::string_view name : {"server-snippet", "configuration-snippet"})
-    read_snippet(in, name, api::string_at(*nginx, {"snippets", name}));
+    read_snippet(in, name, api::string_at(*nginx, {"snippets", name}), unenforced);
   in.out.fallback_service = in.string("default-backend");
   limit_size(in.out, served, *nginx);
   return std::move(in.out);

@@ -193,9 +193,9 @@ void translator::add_route(networkingv1::ingress ingress, const http_routes::mat
     auto custom = nginx.backend_for(ingress.key(), what);
     if (nginx.exceeds_host_rule_limit(ingress.key()))
       complain(ingress, "IngressTooLarge",
-               fmt::format("more than {} paths are under the server-snippet of another Ingress, so further ones get "
-                           "the status 503; split this Ingress",
-                           nginx_routes::routes_with_host_rules_max));
+               fmt::format("its paths get more than {} rules from the server-snippets of other Ingresses, so further "
+                           "ones get the status 503; split this Ingress",
+                           nginx_routes::inherited_rules_max));
     std::string variant;
     if (custom && custom->options) {
       auto& options = *custom->options;

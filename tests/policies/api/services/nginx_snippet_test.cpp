@@ -41,6 +41,21 @@ TEST(nginx_snippet, other_restrictions_stay_unenforced) {
     EXPECT_TRUE(has_unenforced_restriction(translate_snippet(snippet))) << snippet;
 }
 
+TEST(nginx_snippet, an_untranslated_response_closes_its_location_or_the_ingress) {
+  for (const std::string snippet : {"if ($uri ~ a) { return\t403; }", "if ($uri ~ a) { return 503; }", "return 500;",
+                                    "if ($cookie_a = '') { return 302 /login; }", "if ($host = a) { return  404; }",
+                                    "if ($uri ~ a) { rewrite ^ /login redirect; }", "location / { return 200; }"})
+    EXPECT_TRUE(has_unenforced_restriction(translate_snippet(snippet))) << snippet;
+  for (const std::string snippet : {"if ($host = 'www.a') { return 301 https://a$request_uri; }",
+                                    "if ($request_method = OPTIONS) { return 204; }", "rewrite ^(/ui)$ $1/ redirect;"})
+    EXPECT_FALSE(has_unenforced_restriction(translate_snippet(snippet))) << snippet;
+  for (const std::string snippet : {"location /a { return 200 ok; }", "location /a { rewrite ^ / permanent; }"}) {
+    const auto translated = translate_snippet(snippet);
+    EXPECT_EQ(translated.rules, (std::vector<snippet_rule>{{"^/a", 503, ""}})) << snippet;
+    EXPECT_FALSE(has_unenforced_restriction(translated)) << snippet;
+  }
+}
+
 TEST(nginx_snippet, unsafe_forms_are_not_translated) {
   for (const std::string snippet : {"rewrite ^/a/(.*) /admin/$1 last;", "rewrite ^/.well-known/a|b /c last;",
                                     R"(add_header A "b\r\nC: d";)", "add_header A $b;", "add_header Content-Length 1;",

@@ -38,6 +38,17 @@ TEST(nginx_routes, a_server_snippet_covers_its_host_within_one_namespace) {
   }
 }
 
+TEST(nginx_routes, every_server_snippet_of_a_host_applies_and_an_unenforced_one_closes_it) {
+  const auto table = routes_of({annotated("a/1", {{"server-snippet", "location /x { return 301 /y; }"}}, "/a"),
+                                annotated("a/2", {{"server-snippet", "location /z { deny all; }"}}, "/b"),
+                                annotated("a/3", {{"server-snippet", "allow 10.0.0.0/8; deny all;"}}, "/c")});
+  const auto& backend = table.backends.at(table.routes.at({"a.example", "/a", path_match::segments}));
+  std::string rules;
+  for (const auto& rule : backend.options.value_or(http_routes::route_options{}).path_rules)
+    rules += rule.pattern + " " + std::to_string(rule.status) + ";";
+  EXPECT_EQ(rules, "^/z 403;^ 503;^/x 301;");
+}
+
 TEST(nginx_routes, client_certificates_cover_a_host_but_not_an_older_namespace) {
   const annotation_list with_ca{{"auth-tls-secret", "ca"}};
   auto table = routes_of({annotated("a/1", with_ca, "/a"), annotated("b/1", {}, "/b"), annotated("b/2", with_ca, "/c"),
