@@ -32,6 +32,10 @@ struct firewall_options {
   settings::joined_list edits; ///< Unset on a node that 0.3.0 or an earlier release has created
 };
 
+struct network_policy_options {
+  bool disabled = false;
+};
+
 net::firewall::edit_scope edit_scope_of(const process_config& host) {
   using enum net::firewall::edit_scope;
   // Those releases edited every firewall, and the node's pod network may depend on that after each reboot.
@@ -152,10 +156,11 @@ supervisor::child_spec network_policies_of(const process_config& host, const env
     table.bridge = "cni0";  // The default of Flannel and of the bridge plugin
     table.pod_cidr.clear(); // A plugin with its own IPAM may use these addresses on other nodes.
   }
+  const bool disabled = host.options.get<network_policy_options>().disabled;
   return {.name = "network_policy", .make = [=, name = host.node_name](caf::event_based_actor* parent) {
             auto kernel = network_policy::real_kernel(env, table);
             const auto has_table = [instance = table.instance] { return network_policy::has_table(instance); };
-            return network_policy::spawn_enforcer(*parent, directory, {name, kernel, has_table});
+            return network_policy::spawn_enforcer(*parent, directory, {name, kernel, has_table, disabled});
           }};
 }
 
@@ -174,6 +179,9 @@ void declare_settings(settings::table& table) {
       .check(validate_trusted_proxies);
   table.add("ingress-deny-external-names", "", &router.denies_external_names,
             "Keep Ingresses from reaching other namespaces and hosts through ExternalName Services or auth-url");
+  table.section(settings::help_group::network, settings::scope::cluster, {component::kubelet});
+  table.add("disable-network-policy", "", &table.edit<network_policy_options>().disabled,
+            "Do not enforce NetworkPolicies, because a CNI plugin such as Cilium or Calico does");
   table.section(settings::help_group::network, settings::scope::host);
   table
       .add("firewall-edits", "SCOPE", &table.edit<firewall_options>().edits,

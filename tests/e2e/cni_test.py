@@ -157,6 +157,27 @@ def test_a_daemon_set_installs_the_network(c):
         expect_not_in("8099", host.run("iptables-save"))
 
 
+def test_policies_can_be_left_to_the_plugin(c):
+    """Cilium and Calico have their own kinds of policies, which can allow traffic that a NetworkPolicy denies."""
+    with Hosts(1) as hosts:
+        (host,) = hosts
+        fleet = Fleet(c, hosts, "embedded")
+        node = start(fleet, host, "up", *DISABLE)
+        (conf_dir(host) / "a.conflist").write_text(bridge_network(host, "10.244.0.0/24"))
+        k = fleet.kubectl(host)
+        policy = {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "deny"}}
+        k.apply(policy | {"spec": {"podSelector": {}, "policyTypes": ["Ingress", "Egress"]}}, server("web", host))
+        k.ready("web")
+        expect_in("-policies", host.run("nft", "list", "tables"))
+        node.kill()
+        start(fleet, host, "up", *DISABLE, "--disable-network-policy")
+        k.apply(server("client", host))
+        k.ready("client")
+        reaches(k, "client", "web")
+        expect_not_in("-policies", host.run("nft", "list", "tables"))
+        run(fleet, host, "down", "--purge")
+
+
 @long_only("cni.a_daemon_set_installs_the_network")
 def test_failures_leak_no_addresses(c):
     with Hosts(1, disks=True) as hosts:

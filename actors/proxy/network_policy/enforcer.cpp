@@ -41,6 +41,7 @@ struct enforcer_state {
   using self_pointer = stateful<enforcer_state, enforcer_actor::base>*;
   explicit enforcer_state(self_pointer s) : self(s) {}
 
+  void store(model::input what, const informer::update& u);
   void changed(const informer::update& u);
   void settle();
   void write();
@@ -68,8 +69,7 @@ struct enforcer_state {
   actor_timer check_timer{self->core(), "check", [this] { check(); }};
 };
 
-void enforcer_state::changed(const informer::update& u) {
-  auto what = followed_types().at(u.type);
+void enforcer_state::store(model::input what, const informer::update& u) {
   if (u.replace) {
     api::object_table before = plan.objects(what), now;
     informer::apply(now, u);
@@ -81,6 +81,11 @@ void enforcer_state::changed(const informer::update& u) {
   if (what == model::input::policies)
     for (auto& c : u.changes)
       if (c.after) report_skipped(*c.after);
+}
+
+void enforcer_state::changed(const informer::update& u) {
+  const auto what = followed_types().at(u.type);
+  if (!config.ignores_policies) store(what, u);
   if (what == model::input::policies) gate.policies_changed();
   synced.insert(what);
   if (known && !kernel && plan.objects(model::input::policies).empty()) return;

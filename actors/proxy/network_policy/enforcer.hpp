@@ -17,6 +17,8 @@ struct enforcer_config {
   kernel_maker make_kernel;
   /// Whether the kernel has the table. It must be quick. If it is null, the table is not watched without policies.
   std::function<bool()> has_table{};
+  /// The enforcer acts as if there were no policies, so it still removes an old table and lets pods start.
+  bool ignores_policies = false;
   caf::timespan idle_check = std::chrono::seconds(5);  ///< How often `has_table` is called while there are no policies
   caf::timespan settle = std::chrono::milliseconds(5); ///< changes that come within it are one transaction
   caf::timespan check = std::chrono::seconds(2);       ///< how often it looks at the table, while there is one

@@ -22,7 +22,7 @@ constexpr std::string_view translated_k3s_options =
     "kube-apiserver-arg=default-not-ready-toleration-seconds=20 "
     "kube-apiserver-arg=default-unreachable-toleration-seconds=20 kube-apiserver-arg=oidc-client-id=a "
     "kube-apiserver-arg=audit-log-maxage=30 kube-controller-manager-arg=node-monitor-grace-period=20s "
-    "kube-controller-arg=node-eviction-rate=1";
+    "kube-controller-arg=node-eviction-rate=1 disable-network-policy=true";
 constexpr std::string_view reported_k3s_options =
     "config v vmodule log alsologtostderr advertise-address advertise-port tls-san-security data-dir cluster-dns "
     "flannel-ipv6-masq flannel-external-ip flannel-conf flannel-cni-conf egress-selector-mode servicelb-namespace "
@@ -32,7 +32,7 @@ constexpr std::string_view reported_k3s_options =
     "etcd-snapshot-name etcd-snapshot-schedule-cron etcd-snapshot-dir etcd-snapshot-compress etcd-s3 "
     "etcd-s3-endpoint etcd-s3-skip-ssl-verify etcd-s3-access-key etcd-s3-secret-key etcd-s3-bucket etcd-s3-folder "
     "etcd-s3-proxy etcd-s3-config-secret etcd-s3-insecure etcd-s3-timeout default-local-storage-path "
-    "disable-cloud-controller disable-network-policy disable-helm-controller disable-apiserver "
+    "disable-cloud-controller disable-helm-controller disable-apiserver "
     "disable-controller-manager disable-etcd embedded-registry supervisor-metrics with-node-id docker "
     "default-runtime image-service-endpoint disable-default-registry-endpoint nonroot-devices pause-image "
     "snapshotter private-registry system-default-registry airgap-extra-registry node-internal-dns node-external-dns "
