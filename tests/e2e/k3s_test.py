@@ -172,3 +172,41 @@ def test_an_imported_helm_chart_gets_its_crd_and_a_job(k):
         expect_equal(list(target.names("helmcharts")), ["mine"])
         target.run("wait", "helmchart/mine", "--for=condition=JobCreated", "--timeout=120s")
         expect_in("0 to create", imported(target, "--helm-crds").stdout)
+
+
+def bundled_traefik():
+    """The HelmCharts of k3s and the cluster-scoped objects of their releases, as an export has them."""
+    archives = {"traefik": "39.0.701+up39.0.7", "traefik-crd": "39.0.701+up39.0.7", "gateway-api-crd": "1.6.103"}
+    charts = [chart(name, f"https://%{{KUBERNETES_API}}%/static/charts/{name}-{v}.tgz") for name, v in archives.items()]
+    for each in charts:
+        each["metadata"] |= {"namespace": "kube-system", "uid": each["metadata"]["name"]}
+    release = {"meta.helm.sh/release-name": "traefik", "meta.helm.sh/release-namespace": "kube-system"}
+    metadata = {"name": "traefik", "uid": "1", "annotations": release}
+    role = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": metadata}
+    ingress_class = {"apiVersion": "networking.k8s.io/v1", "kind": "IngressClass", "metadata": metadata}
+    return [*charts, role, ingress_class | {"spec": {"controller": "traefik.io/ingress-controller"}}]
+
+
+def test_the_charts_of_k3s_leave_nothing_behind(k):
+    expect_in("0 to create", imported(k, "-f", "-", "--check", stdin=manifest(bundled_traefik())).stdout)
+
+
+def test_traefik_is_kept_for_a_middleware_in_kube_system(k):
+    version = {"name": "v1alpha1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}
+    names = {"kind": "Middleware", "plural": "middlewares"}
+    crd = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition"}
+    crd["metadata"] = {"name": "middlewares.traefik.io"}
+    crd["spec"] = {"group": "traefik.io", "scope": "Namespaced", "names": names, "versions": [version]}
+    middleware = {"apiVersion": "traefik.io/v1alpha1", "kind": "Middleware"}
+    middleware["metadata"] = {"name": "auth", "namespace": "kube-system"}
+    with k.folder() as home, own_cluster(k) as target:
+        file, system = pathlib.Path(home, "export.yaml"), target.within("kube-system")
+        imported(target, "-f", "-", stdin=manifest([crd, middleware]))
+        imported(target, "--from-kubeconfig", target.cluster.kubeconfig, "--export", str(file))
+        system.run("delete", "middleware", "auth")
+        report = imported(target, "-f", str(file), "-f", "-", stdin=manifest(bundled_traefik()))
+        expect_not_in("no effect", report.stdout)
+        expect_equal(list(system.names("middlewares")), ["auth"])
+        (kept,) = system.json("get", "helmcharts")["items"]
+        expect_equal(kept["spec"], {"repo": "https://traefik.github.io/charts", "chart": "traefik", "version": "39.0.7"})
+        expect_equal(target.json("get", "ingressclass", "traefik")["spec"]["controller"], "traefik.io/ingress-controller")

@@ -5,6 +5,7 @@
 #include "policies/cluster/k3s/chart_versions.hpp"
 #include "policies/cluster/k3s/local_path.hpp"
 #include "policies/cluster/k3s/placement.hpp"
+#include "policies/cluster/k3s/traefik.hpp"
 #include "policies/framework/helm_types.hpp"
 #include "policies/proxy/ingress/translation.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
@@ -65,8 +66,6 @@ candidate candidate_of(const json::value& object) {
         fmt::format("new PVCs need that provisioner; Troupe's is {}", policies::volumes::local_provisioner));
   if (seen["type"] == "helm.sh/release.v1" && seen["metadata.labels.status"].text().starts_with("pending-"))
     remarks.emplace_back("Helm had not finished this revision; run 'helm rollback' before the next upgrade");
-  if (what.type.kind == "HelmChartConfig" && what.name == "traefik")
-    remarks.emplace_back("it has no effect unless you install Traefik with a HelmChart of this name");
   if (what.type.kind == "NetworkPolicy" &&
       (has(seen["spec.ingress"].text(), "traefik") || has(seen["spec.ingress"].text(), "kube-system")))
     remarks.emplace_back("no selector matches the built-in ingress proxy; to allow it, add an ipBlock for the nodes");
@@ -96,15 +95,18 @@ candidate candidate_of(const json::value& object) {
 /// Removes the objects of system namespaces, except those that clearly belong to the user.
 void drop_system_objects(std::vector<json::value>& objects, json::array& skipped) {
   const auto is_chart = [](view object) { return object["apiVersion"] == policies::helm::api_version; };
-  std::set<std::string> chart_inputs;
-  for (const view each : objects)
+  std::set<std::string> chart_inputs, custom_groups;
+  for (const view each : objects) {
     if (is_chart(each)) chart_inputs.insert(each["spec.repoCAConfigMap.name"].text());
+    if (each["kind"] == "CustomResourceDefinition") custom_groups.insert(each["spec.group"].text());
+  }
   std::erase_if(objects, [&](view each) {
     const bool is_input = each["kind"] == "ConfigMap" && chart_inputs.contains(each["metadata.name"].text());
     const auto ns = each["metadata.namespace"].text();
     if (!is_system_namespace(ns) || is_chart(each) || is_input || belongs_to_user(each) ||
         k3s::is_local_path_claim(each))
       return false;
+    if (custom_groups.contains(identity_of(each).type.group) && custom_resource_belongs_to_user(each)) return false;
     skipped.push_back(report_row("skipped", identity_of(each), system_skip_reason(each)));
     return true;
   });
@@ -177,7 +179,8 @@ void export_cluster(session& s) {
 /// Decides which objects of the source are imported, where that depends on other objects.
 class source_index {
 public:
-  source_index(const std::vector<json::value>& objects, bool with_data) : with_data_(with_data) {
+  source_index(const std::vector<json::value>& objects, bool with_data)
+      : with_data_(with_data), has_traefik_(std::ranges::any_of(objects, k3s::installs_traefik)) {
     for (const view each : objects) {
       if (each["kind"] == "PersistentVolume") volumes_[each["metadata.name"].text()] = each;
       if (each["kind"] == "Service" && each["spec.selector"].size() != 0) selecting_.insert(key(each));
@@ -203,6 +206,9 @@ public:
       return fmt::format("{} is not copied, because {}", k3s::directory_of(object),
                          with_data_ ? "no imported PVC uses it" : "of --empty-volumes");
     if (needs_data(object) || (!object["metadata.uid"] && !is_bundled_chart(object))) return {};
+    // The new release adopts the class. Until then, it keeps the built-in proxy away from Traefik's Ingresses and
+    // ports.
+    if (has_traefik_ && object["kind"] == "IngressClass" && is_from_bundled_release(object)) return {};
     if (object["kind"] == "Endpoints" && selecting_.contains(key(object))) return routine_skip::recreated;
     return skip_reason(object);
   }
@@ -212,7 +218,7 @@ private:
     return fmt::format("{}/{}", object["metadata.namespace"], object["metadata.name"]);
   }
 
-  bool with_data_;
+  bool with_data_, has_traefik_;
   std::map<std::string, view> volumes_;
   std::set<std::string> claimed_, selecting_;
 };
@@ -302,6 +308,8 @@ candidates gather(session& s, json::array& skipped, json::array& leftovers) {
     sources.push_back(std::move(each.source));
   }
   pin_chart_versions(s, objects);
+  if (const auto version = k3s::use_public_traefik_chart(objects); !version.empty())
+    inform(s.flags, "Some objects need Traefik, so the HelmChart traefik installs its public chart {}\n", version);
   leftovers = find_leftovers(s, objects, skipped);
   const source_index source(objects, !s.flags.on("empty-volumes"));
   candidates out;
@@ -556,6 +564,15 @@ void check_coming_resource(session& s, const candidate_index& all, candidate& on
   }
 }
 
+void check_traefik_object(const candidate_index& all, candidate& one) {
+  const auto installs = [](const candidate* each) { return k3s::installs_traefik(each->what.object); };
+  if (std::ranges::any_of(all.of_kind("HelmChart"), installs)) return;
+  if (k3s::is_traefik_group(one.what.type.group))
+    one.remarks.emplace_back("it has no effect unless Traefik runs in this cluster");
+  if (one.what.type.kind == "HelmChartConfig" && one.what.name == "traefik")
+    one.remarks.emplace_back("it has no effect unless you install Traefik with a HelmChart of this name");
+}
+
 void check(session& s, const candidate_index& all, space_budget& space, candidate& one) {
   auto& what = one.what;
   if (what.type.group == "kustomize.config.k8s.io" || (what.type.kind.empty() && has(what.source, "kustomization.y")))
@@ -570,8 +587,7 @@ void check(session& s, const candidate_index& all, space_budget& space, candidat
   if (const auto* first = all.first_definition(what); first && first->object != what.object)
     one.remarks.push_back(
         fmt::format("its definition in {} is ignored, because {} has another one", what.source, first->source));
-  if (what.type.group == "traefik.io" || what.type.group == "traefik.containo.us")
-    one.remarks.emplace_back("it has no effect unless Traefik runs in this cluster");
+  check_traefik_object(all, one);
   if (!served) return check_coming_resource(s, all, one);
   if (one.needs_data) check_data(s, all, space, one);
   if (const auto present = what.name.empty() ? json::value() : s.server().find(what.path()); !present.is_null()) {

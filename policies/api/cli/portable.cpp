@@ -54,12 +54,16 @@ bool is_from_user_manifest(view object) {
   return k3s_owner(object, "gvk").starts_with("k3s.cattle.io/") && !file.empty() && !contains(bundled, file);
 }
 
+bool is_bundled_chart_name(std::string_view name) {
+  return contains({"traefik", "traefik-crd", "gateway-api-crd"}, name);
+}
+
 /// Whether the object is part of a Helm release, or its record, and k3s has not installed that release.
 bool is_from_user_release(view object) {
   const auto name = object["metadata.labels.owner"] == "helm"
                         ? object["metadata.labels.name"].text()
                         : object["metadata.annotations"].member("meta.helm.sh/release-name").text();
-  return !name.empty() && name != "traefik" && name != "traefik-crd";
+  return !name.empty() && !is_bundled_chart_name(name);
 }
 
 bool is_cluster_default(view object) {
@@ -100,9 +104,8 @@ bool is_part_of_distribution(view object) {
   if (k3s_owner(object, "gvk").starts_with("k3s.cattle.io/")) return true;
   // With servicelb-namespace, these are outside kube-system.
   if (kind == "DaemonSet") return object["metadata.labels"].member("svccontroller.k3s.cattle.io/svcname") != "";
-  if (kind == "IngressClass")
-    return name == "traefik" &&
-           object["metadata.annotations"].member("meta.helm.sh/release-namespace") == "kube-system";
+  if (kind == "IngressClass" || kind.starts_with("ClusterRole"))
+    if (is_from_bundled_release(object)) return true;
   if (kind == "Secret")
     return object["metadata.namespace"] == "kube-system" &&
            (name == "k3s-serving" || name.ends_with(".node-password.k3s") || object["metadata.labels.owner"] == "helm");
@@ -197,7 +200,18 @@ bool belongs_to_user(view object) {
 }
 
 bool is_bundled_chart(view object) {
-  return object["kind"] == "HelmChart" && has(object["spec.chart"].text(), "%{KUBERNETES_API}%/static/charts/traefik");
+  const auto archive = cut(object["spec.chart"].text(), "%{KUBERNETES_API}%/static/charts/").second;
+  return object["kind"] == "HelmChart" && (archive.starts_with("traefik") || archive.starts_with("gateway-api-crd"));
+}
+
+bool is_from_bundled_release(view object) {
+  const auto annotations = object["metadata.annotations"];
+  return is_bundled_chart_name(annotations.member("meta.helm.sh/release-name").text()) &&
+         annotations.member("meta.helm.sh/release-namespace") == "kube-system";
+}
+
+bool custom_resource_belongs_to_user(view object) {
+  return !object["metadata.ownerReferences"] && !is_from_bundled_release(object) && skip_reason(object).empty();
 }
 
 bool is_system_namespace(std::string_view name) {

@@ -18,8 +18,12 @@ inline constexpr const char* recreated = "a built-in controller manages it";
 [[nodiscard]] bool is_system_namespace(std::string_view name);
 /// Whether an object in a system namespace clearly belongs to the user and not to the distribution.
 [[nodiscard]] bool belongs_to_user(view object);
+/// The same for a custom resource. Users keep these next to their controller, as with the default TLSOption of Traefik.
+[[nodiscard]] bool custom_resource_belongs_to_user(view object);
 /// Whether this is a HelmChart that ships with k3s.
 [[nodiscard]] bool is_bundled_chart(view object);
+/// Whether the object is part of a Helm release with the name and the namespace of such a chart.
+[[nodiscard]] bool is_from_bundled_release(view object);
 /// All objects of the resource tell of the cluster that has them: "nodes", "leases.coordination.k8s.io".
 [[nodiscard]] bool is_cluster_state(std::string_view resource);
 /// Returns why an object of a cluster is not imported, or an empty string if it is.
