@@ -85,7 +85,8 @@ std::optional<held_requests::ticket> connection_account::admit(const request& he
 std::size_t connection_account::add(std::size_t bytes) {
   bytes = std::min(bytes, budget_->bytes_max_ / 4);
   entry_->bytes += bytes;
-  if ((budget_->bytes_ += bytes) > budget_->bytes_max_ && !entry_->is_evicted) budget_->schedule_eviction(*entry_->io);
+  const auto total = budget_->bytes_ += bytes;
+  if (total > budget_->bytes_max_ && !entry_->is_evicted) budget_->schedule_eviction(*entry_->io);
   return bytes;
 }
 

@@ -128,7 +128,7 @@ def test_references_to_traefik_pods_and_missing_nodes_are_reported(k):
     web = deployment("web")
     web["spec"]["template"]["spec"]["nodeSelector"] = {"kubernetes.io/hostname": "nas"}
     report = imported(k, "-n", k.namespace, "-f", "-", "--check", stdin=manifest([policy, web])).stdout
-    expect_in("add an ipBlock", report)
+    expect_in("troupe.dev/component=ingress", report)
     expect_in('no node matches {"nodeSelector":{"kubernetes.io/hostname":"nas"}}', report)
 
 

@@ -63,6 +63,10 @@ candidate candidate_of(const json::value& object) {
     remarks.push_back(fmt::format("pods use {} in place; it is not copied", k3s::directory_of(seen)));
   if (seen["type"] == "helm.sh/release.v1" && seen["metadata.labels.status"].text().starts_with("pending-"))
     remarks.emplace_back("Helm had not finished this revision; run 'helm rollback' before the next upgrade");
+  if (const auto rules = seen["spec.ingress"].text();
+      what.type.kind == "NetworkPolicy" && has(rules, "traefik") && !has(rules, "kubernetes.io/"))
+    remarks.emplace_back("its selectors may not match the built-in ingress proxy; to allow it, select the pod label "
+                         "troupe.dev/component=ingress in kube-system");
   if (what.type.kind == "HelmChart" && has(seen["spec.chart"].text(), "%{KUBERNETES_API}%"))
     remarks.emplace_back("the API server serves no charts; put the archive in spec.chartContent");
   if (const auto component = replaced_component(seen); !component.empty())

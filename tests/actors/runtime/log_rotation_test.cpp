@@ -116,6 +116,7 @@ TEST_F(log_rotation_test, a_follower_gets_each_line_once_while_the_writer_rotate
   std::string received;
   for (bool grows = true; grows; received += read_rest(reader))
     grows = writer.is_writing();
+  sender.wait();
   EXPECT_TRUE(received == text) << received.size();
 }
 

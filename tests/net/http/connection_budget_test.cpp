@@ -75,10 +75,10 @@ TEST(connection_budget, the_elements_of_a_query_count_even_after_an_upgrade) {
       watches.push_back(to.stream(200, {}));
     };
     const loopback world(keep_open, false, small_connection_budget());
+    const auto head = std::string("GET /?").append(query).append(" HTTP/1.1\r\nHost: x\r\n").append(fields) + "\r\n";
     std::list<raw_peer> clients;
     while (clients.size() < budgeted_connections / 4) {
-      ASSERT_TRUE(clients.emplace_back(world.server->port())
-                      .send("GET /?" + query + " HTTP/1.1\r\nHost: x\r\n" + fields + "\r\n"));
+      ASSERT_TRUE(clients.emplace_back(world.server->port()).send(head));
       (void)clients.back().read("\r\n\r\n");
     }
     EXPECT_TRUE(eventually([&] { return world.server->metrics().evictions > 0; })) << fields;

@@ -29,7 +29,7 @@ event create_of_config_map(level at) {
 
 TEST(audit_event, only_an_unauthenticated_request_is_truncated) {
   auto e = create_of_config_map(level::metadata);
-  e.uri = e.id = e.verb = e.message = e.object->name = std::string(100'000, 'a');
+  e.uri = e.id = e.verb = e.message = e.object.emplace().name = std::string(100'000, 'a');
   e.source_ips.assign(10'000, "10.0.0.1");
   EXPECT_NE(log_line(e).find(e.uri), std::string::npos);
   for (const auto* user : {"", "system:anonymous"}) {

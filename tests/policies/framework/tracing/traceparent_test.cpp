@@ -44,7 +44,7 @@ TEST(traceparent_header, a_redirect_moves_the_trace_from_the_path_to_the_query) 
   EXPECT_EQ(location_without_prefix("/api/v1/pods", "limit=1", {0, 7}),
             "../../../../../api/v1/pods?limit=1&" + parameter);
   for (const std::string rest : {"", "limit=1"}) {
-    auto query = rest + (rest.empty() ? "" : "&") + parameter;
+    auto query = std::string(rest).append(rest.empty() ? "" : "&").append(parameter);
     EXPECT_EQ(take_trace_parameter(query).low, 7U);
     EXPECT_EQ(query, rest);
   }
