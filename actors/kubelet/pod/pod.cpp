@@ -62,13 +62,13 @@ void pod_state::start(node_context_ptr ctx, pod_parent_actor kubelet, object_han
   context_.record.host_ips = context_.config().facts.addresses;
   context_.record.runtime = context_.config().runtime_name;
   if (context_.record.start_time == api::time_point{}) context_.record.start_time = first_seen;
+  // The status can describe an earlier sandbox. Only the runs that are adopted belong to the present one.
+  for (auto& [container, state] : context_.record.containers)
+    state.stale = state.current.has_value();
   if (sandbox_.adopt(sandboxes)) {
     volumes_.assume_mounted();
     eviction_.watch_disk_usage();
     containers_.adopt(runs);
-  } else {
-    for (auto& [container, state] : context_.record.containers)
-      state.stale = state.current.has_value();
   }
   admit(misfit);
   volumes_.check_kubelet_directory();

@@ -19,6 +19,7 @@ void pod_containers::adopt(const std::vector<runtime::container_status>& runs) {
   for (const auto& status : runs) {
     if (status.sandbox != context_.record.sandbox_id) continue;
     auto& state = context_.record_of(status.config.name);
+    state.stale = false;
     auto run = run_of(status);
     // For the same attempt, the runtime's data is newer than the Pod's status.
     if (!state.current || state.current->attempt <= run.attempt || state.current->id == run.id ||

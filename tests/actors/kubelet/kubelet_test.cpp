@@ -177,6 +177,33 @@ TEST_F(agent_test, a_pod_whose_traces_a_reboot_took_starts_anew_with_its_count) 
   EXPECT_EQ(api::int_at(status_of(), {"restartCount"}), 1);
 }
 
+TEST_F(agent_test, init_containers_finish_first_if_the_kubelet_restarts_soon_after_a_reboot) {
+  start();
+  create_pod(R"({"initContainers":[{"name":"first","image":"busybox"},{"name":"second","image":"busybox"}]})");
+  const auto finish = [this](const std::string& container) {
+    ASSERT_NE(rt.find(container), nullptr) << container;
+    rt.end(*rt.find(container), 0);
+    advance(11s);
+  };
+  finish("first");
+  finish("second");
+  kill_agent();
+  rt.sandboxes.clear();
+  rt.containers.clear();
+  start();
+  kill_agent();
+  start();
+  for (const auto* container : {"first", "second"}) {
+    ASSERT_EQ(rt.find("app"), nullptr) << "started before " << container << " finished";
+    finish(container);
+  }
+  EXPECT_NE(rt.find("app"), nullptr);
+  const auto starts = rt.count("start");
+  kill_agent();
+  start();
+  EXPECT_EQ(rt.count("start"), starts);
+}
+
 TEST_F(agent_test, a_pod_that_never_restarts_has_failed_when_a_reboot_took_its_traces) {
   start();
   create_pod(R"({"restartPolicy":"Never"})");
