@@ -315,7 +315,8 @@ task<> filter_chain::authorize_impersonation(http_exchange_ptr x, user sender) {
 task<> filter_chain::authorize_by_webhook(http_exchange_ptr x, http_call c, authorization::attributes wanted) {
   const auto ok = co_await authorizer_.decide(wanted, c.what.who);
   if (!ok && ok.error().code == 403 && !impersonates(x->request)) record_denial(*env_.self(), c.what.who, wanted);
-  if (!ok) co_return respond_error(*x, ok.error());
+  // As in Kubernetes, a denial names the flow too. Most clients that look for it may not request HEAD /livez/ping.
+  if (!ok) co_return respond_error(*x, ok.error(), c.flow);
   note_webhook_consent(x->trail);
   if (needs_create_permission(c, wanted)) co_return authorize_create(x, std::move(c), std::move(wanted));
   route(x, std::move(c));

@@ -197,18 +197,18 @@ bool answer_static(const http_call& c, const http_exchange& x, const server_cont
   return false;
 }
 
-void respond_error(const http_exchange& x, const api::status& error) {
+void respond_error(const http_exchange& x, const api::status& error, const flow_control::flow& flow) {
   call c;
   read_query(x.request.query, c);
   const auto form = policies::routing::negotiate(x.request.fields.find("accept"));
   const bool protobuf =
       form && form->bytes == policies::routing::representation::encoding::protobuf && error.code != 406;
-  if (!protobuf && !wants_indented(c, x.request.fields)) return respond_status(x.responder, error);
   auto fields = answer_headers(protobuf ? form->content_type() : "application/json");
+  name_flow(fields, flow);
   set_retry_after(fields, error.code, error.details.retry_after_seconds);
-  x.responder.respond(error.code, std::move(fields),
-                      protobuf ? *render(failed(error), nullptr, false, {*form}, {})
-                               : policies::routing::indent_json(api::json::serialize(error.document())));
+  auto body = protobuf ? *render(failed(error), nullptr, false, {*form}, {}) : api::json::serialize(error.document());
+  if (!protobuf) body = wants_indented(c, x.request.fields) ? policies::routing::indent_json(body) : body + '\n';
+  x.responder.respond(error.code, std::move(fields), std::move(body));
 }
 
 } // namespace troupe::actors::apiserver

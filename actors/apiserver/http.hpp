@@ -27,6 +27,6 @@ struct http_call {
                                  const policies::routing::server_health& health);
 
 /// Responds with a Status, as protobuf or indented if the client wants that.
-void respond_error(const http_exchange& exchange, const api::status& error);
+void respond_error(const http_exchange& exchange, const api::status& error, const flow_control::flow& flow = {});
 
 } // namespace troupe::actors::apiserver

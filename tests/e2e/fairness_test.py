@@ -55,6 +55,8 @@ def test_levels_have_seats_of_their_own(outer: Kubectl) -> None:
         expect(
             ask("quiet", "/livez/ping").getheader("X-Kubernetes-PF-FlowSchema-UID"), "clients learn of it from the health check"
         )
+        denied = ask("unprivileged", "/livez/ping")
+        expect_equal((denied.status, bool(denied.getheader("X-Kubernetes-PF-FlowSchema-UID"))), (403, True))
 
         with concurrent.futures.ThreadPoolExecutor(24) as pool:
 
