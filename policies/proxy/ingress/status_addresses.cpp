@@ -80,6 +80,10 @@ std::optional<api::json::array> next_addresses(const api::object& ingress, const
     for (auto& entry : status_entries(*node))
       ours.push_back(std::move(entry));
   ours.insert(ours.end(), others.begin(), others.end());
+  // If no node is ready, the addresses stay, as those of a load balancer do. Without them, external-dns would delete
+  // the records, and resolvers would cache their absence beyond the outage.
+  const auto has_proxy = [](const auto& node) { return !corev1::node(*node).annotations()[ports_annotation].empty(); };
+  if (ours.empty() && std::ranges::any_of(nodes, has_proxy)) return std::nullopt;
   if (text::equal_json(present.document(), ours)) return std::nullopt;
   return ours;
 }

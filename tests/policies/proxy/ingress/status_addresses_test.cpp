@@ -30,6 +30,16 @@ TEST(status_addresses, are_those_of_ready_nodes_whose_proxy_runs) {
   EXPECT_EQ(next_list("troupe", our_list), "stays");
 }
 
+TEST(status_addresses, stay_while_no_node_with_a_proxy_is_ready) {
+  const auto ingress = named(
+      "a/i", R"("spec": {"ingressClassName": "troupe"}, "status": {"loadBalancer": {"ingress": )" + our_list + "}}");
+  const auto next_with = [&](const std::string& ports) {
+    return next_addresses(*ingress, both_classes(), table_of({proxy_node("10.0.0.1", ports, "Unknown")}));
+  };
+  EXPECT_EQ(next_with("443"), std::nullopt);
+  EXPECT_EQ(next_with(""), api::json::array());
+}
+
 TEST(status_addresses, what_others_have_written_stays) {
   EXPECT_EQ(next_list("troupe", R"([{"ip": "169.1.1.1"}])"), "stays");
   EXPECT_EQ(next_list("other", "[]"), "stays");
