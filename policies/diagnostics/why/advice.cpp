@@ -295,7 +295,7 @@ constexpr advice_rule advice_rules[] = {
     {codes::not_found, details::backend, depth::underlying,
      "Create the Service, or correct its name. An Ingress can use only Services of its own namespace."},
     {codes::not_found, details::certificate, depth::underlying,
-     "Create the Secret in the Ingress's namespace, or correct secretName."},
+     "Create the Secret, or correct its name. An Ingress can use only Secrets of its own namespace."},
     {codes::not_found, details::storage_class, depth::underlying,
      "Create the StorageClass, or recreate the PVC and any template for it with a class that exists."},
     {codes::wrong_resource_name, "", depth::cause, "Correct resources in the rule."},

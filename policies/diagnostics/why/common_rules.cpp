@@ -62,6 +62,8 @@ void check_deletion(findings& out) {
 
 void check_references(findings& out) {
   const auto own_namespace = api::object_view(out.subject.object).ns();
+  const bool has_account = std::ranges::any_of(out.subject.referenced,
+                                               [](const auto& each) { return known_kind(each) == "ServiceAccount"; });
   for (const auto& each : out.subject.missing) {
     // A claim binds to an existing volume without a StorageClass object.
     if (each.kind == "StorageClass" && !out.subject.children.empty()) continue;
@@ -74,6 +76,9 @@ void check_references(findings& out) {
         detail = details::dependency_elsewhere;
       else if (where.empty() && detail != harmless && detail != details::headless_service)
         detail = details::other_namespace;
+    } else if (each.role == "subject" && has_account) {
+      // Add-ons such as Flux list the accounts of all their optional components in one binding.
+      detail = harmless;
     }
     out.add_detailed(codes::not_found, detail, std::move(message));
   }

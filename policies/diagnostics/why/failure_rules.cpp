@@ -47,7 +47,7 @@ public:
       : pod_(pod), failure_(failure), notes_(notes), time_(now - failure.age) {}
 
   [[nodiscard]] std::optional<observed_reason> lookup() const;
-  [[nodiscard]] observed_reason request() const;
+  [[nodiscard]] std::optional<observed_reason> request() const;
   [[nodiscard]] std::optional<observed_reason> drop() const;
 
 private:
@@ -181,23 +181,25 @@ std::optional<observed_reason> failure_explainer::lookup() const {
   return is_missing && has_namespace ? missing_service(name, ns) : unknown_name();
 }
 
-observed_reason failure_explainer::request() const {
+std::optional<observed_reason> failure_explainer::request() const {
   const auto attributes = api::parse_or_empty(failure_.subject);
   const auto field = [&](std::string_view key, std::string_view prefix = {}) {
     const auto value = api::string_at(attributes, {key});
     return value.empty() ? std::string() : fmt::format("{}{}", prefix, value);
   };
+  // Clients send this to detect API Priority and Fairness, and read only the headers of the response.
+  if (field("verb") == "head" && field("path") == "/livez/ping") return std::nullopt;
   const bool is_namespaced = !field("namespace").empty();
   const auto wanted = field("resource").empty()
                           ? field("path")
                           : field("resource") + field("group", ".") + field("subresource", "/") + field("name", " ") +
                                 (is_namespaced ? field("namespace", " in the namespace ") : " at the cluster scope");
-  return {codes::request_denied,
-          fmt::format("the API server denied its request: the ServiceAccount {} may not {} {}",
-                      pod_.spec().service_account_name(), field("verb"), wanted),
-          fmt::format("Grant the permission with a {0} and a {0}Binding, or correct serviceAccountName.",
-                      is_namespaced ? "Role" : "ClusterRole"),
-          is_problem(2)};
+  return observed_reason{codes::request_denied,
+                         fmt::format("the API server denied its request: the ServiceAccount {} may not {} {}",
+                                     pod_.spec().service_account_name(), field("verb"), wanted),
+                         fmt::format("Grant the permission with a {0} and a {0}Binding, or correct serviceAccountName.",
+                                     is_namespaced ? "Role" : "ClusterRole"),
+                         is_problem(2)};
 }
 
 /// Returns the policies that would drop the connection today, if all that they depend on is readable.

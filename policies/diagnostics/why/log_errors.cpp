@@ -36,6 +36,11 @@ constexpr std::pair<log_error_kind, std::string_view> error_phrases[] = {
      "no such file|enoent|: not found|is a directory|not a directory|nonexistent directory|resource busy"},
 };
 
+/// klog starts a line with its severity and the date, as in "I0105 08:55:43".
+bool is_klog_info(std::string_view line) {
+  return line.size() > 5 && line[0] == 'I' && text::all_digits(line.substr(1, 4)) && line[5] == ' ';
+}
+
 std::optional<log_error_kind> classify_line(std::string_view line) {
   line = text::first_bytes(line, error_line_bytes_max);
   for (const auto& [kind, phrases] : error_phrases)
@@ -45,7 +50,8 @@ std::optional<log_error_kind> classify_line(std::string_view line) {
   if (line == "Terminated") return log_error_kind::other;
   if (line == "401" || line == "403") return log_error_kind::unauthorized;
   if (line == "000" || line == "404" || (line.size() == 3 && line.starts_with("50"))) return log_error_kind::other;
-  if (has_phrase(line, R"(no error| 0 failed|failed=0|failed: 0|error=0|error=nil|"error":null|level=info|"info")"))
+  if (is_klog_info(line) ||
+      has_phrase(line, R"(no error| 0 failed|failed=0|failed: 0|error=0|error=nil|"error":null|level=info|"info")"))
     return std::nullopt;
   for (const auto word : terms_in(line, "_-/"))
     for (const auto* known : {"error", "fatal", "fail", "failed", "panic", "exception", "cannot", "denied", "invalid"})

@@ -65,6 +65,11 @@ TEST_F(failure_rules_test, a_denied_request_explains_an_exit_but_not_a_kill) {
   EXPECT_THAT(cause(denied), HasSubstr("OOMKilled"));
 }
 
+TEST_F(failure_rules_test, the_check_for_priority_and_fairness_needs_no_permission) {
+  EXPECT_TRUE(diagnose({failure_kind::request, R"({"verb": "head", "path": "/livez/ping"})"}).reasons.empty());
+  EXPECT_FALSE(diagnose({failure_kind::request, R"({"verb": "get", "path": "/livez/ping"})"}).reasons.empty());
+}
+
 TEST_F(failure_rules_test, a_drop_is_reported_while_a_policy_still_denies_it) {
   const auto open = [](fake_api& cluster) { cluster.add("Pod", "data/db-0", R"("status": {"podIP": "10.0.1.2"})"); };
   const auto closed = [&](fake_api& cluster) {

@@ -12,6 +12,11 @@ TEST_F(logging_pod, unexplained_errors_prevent_an_all_clear) {
   EXPECT_TRUE(diagnose("5 passed, 0 failed").healthy);
 }
 
+TEST_F(logging_pod, the_severity_of_a_klog_line_overrides_its_words) {
+  EXPECT_TRUE(diagnose(R"(I0105 08:55:43.274617 1 controller.go:150] "re-queuing" error="conflict")").healthy);
+  EXPECT_FALSE(diagnose(R"(E0105 08:55:43.274617 1 controller.go:155] "re-queuing" error="conflict")").healthy);
+}
+
 TEST_F(logging_pod, an_unreadable_log_is_not_checked) {
   EXPECT_THAT(diagnose("ok").scope.checked, testing::HasSubstr("logs"));
   forbidden = {node_query::topic::log};

@@ -11,6 +11,18 @@ TEST(references, a_binding_needs_its_role_and_its_service_accounts) {
             "rolebinding/b NotFound: its subject, serviceaccount/robot, does not exist in the namespace ci");
 }
 
+TEST(references, a_binding_in_use_may_list_the_accounts_of_optional_components) {
+  const auto cause_with = [](std::string_view other_account) {
+    fake_api api;
+    api.add("ServiceAccount", "source").add("ServiceAccount", other_account).add("Role", "reader");
+    api.add("RoleBinding", "b", R"("roleRef": {"kind": "Role", "name": "reader"},
+      "subjects": [{"kind": "ServiceAccount", "name": "source"}, {"kind": "ServiceAccount", "name": "images"}])");
+    return api.cause("rolebinding/b");
+  };
+  EXPECT_EQ(cause_with("ci/robot"), "none");
+  EXPECT_THAT(cause_with("ci/images"), testing::HasSubstr("one of that name is in the namespace ci"));
+}
+
 TEST(references, a_url_in_the_environment_must_name_a_service_that_exists) {
   for (const auto& [url, is_missing] :
        {std::pair{"http://web-svc/api", true}, std::pair{"postgres://u:p@db.data.svc.cluster.local:5432/x", true},
