@@ -59,7 +59,7 @@ set(cold_apiserver actors/apiserver/audit actors/apiserver/node_api actors/apise
 troupe_library(hot_actors ACTORS SOURCES ${hot_actors} EXCEPT ${cold_apiserver} LINKS actors)
 troupe_library(actors ACTORS COLD SOURCES actors ${cold_apiserver} EXCEPT ${hot_actors}
   SEPARATE actors/runtime/embedded/pause.cpp actors/kubelet/volumes/project_quota.cpp actors/process/version.cpp
-           actors/runtime/embedded/container_log_writer.cpp
+           actors/runtime/embedded/container_log_writer.cpp actors/kubelet/marker_process.cpp
   LINKS hot_actors policies storage restic net net_adapters net_grpc troupe_caf troupe_libarchive isal)
 
 # The commands that need no actors, so that their tests can run under sanitizers.

@@ -8,6 +8,7 @@
 #include "actors/kubelet/images/imported_images.hpp"
 #include "actors/kubelet/kubelet.hpp"
 #include "actors/kubelet/machine.hpp"
+#include "actors/kubelet/marker_process.hpp"
 #include "actors/kubelet/mounts/mounter.hpp"
 #include "actors/kubelet/settings.hpp"
 #include "actors/kubelet/standard_directory.hpp"
@@ -176,6 +177,14 @@ void protect_node(kubelet_config& node, const process_config& host) {
     spdlog::info("kubelet: oom_score_unchanged error={:?}", done.error());
 }
 
+/// Only some add-ons need the process, so the node also runs without it.
+net::process::fd start_marker(const process_config& host) {
+  auto started = start_marker_process(host.run_dir);
+  if (started) return std::move(*started);
+  spdlog::warn("kubelet: marker_process_not_started error={:?}", started.error());
+  return {};
+}
+
 std::string pods_dir_of(const process_config& host) { return host.data_dir + "/pods"; }
 std::string logs_dir_of(const process_config& host) { return host.data_dir + "/logs/pods"; }
 
@@ -294,7 +303,13 @@ supervisor::child_spec real_node(const node_inputs_ptr& inputs) {
     add("manifests", [=](caf::actor_system& system) {
       return helpers->manifests = spawn_blocking(system, *env, manifests, static_pods);
     });
-  return node_of(*inputs, name, helpers, std::move(all), [inputs] { return real_kubelet_config(*inputs); });
+  const auto configure = [inputs, marker = std::make_shared<net::process::fd>()] {
+    auto config = real_kubelet_config(*inputs);
+    // If another kubelet has the standard directory, its add-ons must not find this node.
+    if (config.private_directory_notice.empty()) *marker = start_marker(inputs->host);
+    return config;
+  };
+  return node_of(*inputs, name, helpers, std::move(all), configure);
 }
 
 } // namespace

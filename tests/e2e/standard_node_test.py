@@ -1,6 +1,7 @@
 """A node has the layout and the protections that charts and node agents expect of a kubelet."""
 
 import contextlib
+import functools
 import json
 import os
 import pathlib
@@ -100,11 +101,32 @@ def test_agents_find_volumes_and_sockets_in_the_standard_directory(c):
         expect_equal(shell(host, f"find {KUBELET} -mindepth 2"), "")
 
 
+def kubelet_processes(run):
+    """The arguments of the processes named kubelet. Test hosts share /proc, so the network namespace selects one host."""
+    script = """for p in $(grep -lx kubelet /proc/[0-9]*/comm 2>/dev/null | cut -d/ -f3); do
+      if [ "$(readlink /proc/$p/ns/net)" = "$(readlink /proc/self/ns/net)" ]; then xargs -0 echo </proc/$p/cmdline; fi
+    done"""
+    return [line.split("/", 3)[-1] for line in run(script).splitlines()]
+
+
+def test_add_ons_find_the_directory_in_the_command_line_of_a_kubelet_process(c):
+    with node(c) as (_, host, k):
+        k.apply(pod("discover", spec={"hostPID": True, "hostNetwork": True}, securityContext={"privileged": True}))
+        k.ready("discover")
+        expected, on_host = [f"kubelet --root-dir {KUBELET}"], functools.partial(shell, host)
+        expect_equal(kubelet_processes(functools.partial(k.run, "exec", "discover", "--", "sh", "-c")), expected)
+        shell(host, f"{c.troupe} restart --data-dir {host.data}")
+        wait_for("one process after the restart", lambda: kubelet_processes(on_host) == expected)
+        shell(host, f"{c.troupe} down --force --data-dir {host.data}")
+        wait_for("the process to exit", lambda: not kubelet_processes(on_host))
+
+
 def test_the_directory_of_another_kubelet_is_left_alone(c):
     with node(c, set_up=f"mkdir {KUBELET}; touch {KUBELET}/config.yaml") as (_, host, k):
         k.apply(mounting("agent", {"hostPath": {"path": KUBELET}}))
         wait_for("the warning", lambda: "belongs to another kubelet" in shell(host, f"{c.troupe} status --data-dir {host.data}"))
         expect_equal(shell(host, f"ls -A {KUBELET}"), "config.yaml\n")
+        expect_equal(kubelet_processes(functools.partial(shell, host)), [])
 
 
 def test_nested_volumes_survive_an_update_and_logs_survive_a_stop(c):

@@ -81,6 +81,7 @@ endfunction()
 troupe_embed_program(pause actors/runtime/embedded/pause.c actors/runtime/embedded/pause.cpp TROUPE_PAUSE_PROGRAM)
 troupe_embed_program(log_writer actors/runtime/embedded/container_log_writer.c
   actors/runtime/embedded/container_log_writer.cpp TROUPE_LOG_WRITER_PROGRAM)
+troupe_embed_program(marker actors/kubelet/marker_process.c actors/kubelet/marker_process.cpp TROUPE_MARKER_PROGRAM)
 troupe_embed_program(probe tools/doctor/probe.c tools/doctor/examine_pod_traffic.cpp TROUPE_PROBE_PROGRAM)
 
 # The dashboard's pages.

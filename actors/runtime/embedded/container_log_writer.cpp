@@ -1,6 +1,6 @@
 #include "actors/runtime/embedded/container_log_writer.hpp"
-#include "actors/runtime/embedded/memory_program.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "actors/runtime/interface/memory_program.hpp"
 #include "net/owned/process.hpp"
 #include "net/process/process.hpp"
 #include "policies/text/strings.hpp"

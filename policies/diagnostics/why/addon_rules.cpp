@@ -73,7 +73,9 @@ void check_runtime_socket(findings& out) {
 optional_log_cause explain_by_node_layout(const log_context& at) {
   if (has_phrase(at.error.line, "failed to get arg root-dir|failed to get kubelet root dir"))
     return log_cause{
-        codes::no_kubelet_process, "Longhorn looks for a process named kubelet or k3s, and Troupe has neither",
+        codes::no_kubelet_process,
+        "Longhorn looks for a process named kubelet, which a node lacks if it runs an earlier release or cannot use "
+        "/var/lib/kubelet",
         "Set csi.kubeletRootDir=/var/lib/kubelet in Longhorn's Helm values. Without Helm, set the variable "
         "KUBELET_ROOT_DIR to that path in the Deployment longhorn-driver-deployer."};
   if (!is_on_embedded_runtime(at.subject)) return std::nullopt;

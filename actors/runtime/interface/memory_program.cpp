@@ -1,4 +1,4 @@
-#include "actors/runtime/embedded/memory_program.hpp"
+#include "actors/runtime/interface/memory_program.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include <fcntl.h>
 #include <filesystem>
