@@ -3,6 +3,7 @@
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "actors/kubelet/standard_directory.hpp"
 #include "actors/kubelet/volumes/volume_group.hpp"
+#include "actors/runtime/interface/files.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/kubelet/volumes/volume.hpp"
@@ -11,6 +12,7 @@
 #include <filesystem>
 #include <fmt/format.h>
 #include <iterator>
+#include <sys/stat.h>
 
 namespace troupe::actors::csi {
 
@@ -46,12 +48,24 @@ void write_record(const std::string& directory, const api::json::object& record)
   kubelet::write_file(directory + std::string(record_name), api::json::serialize(record), 0600);
 }
 
+/// A broken mount, such as a stale share or a failed disk, exists although its status cannot be read.
+bool has_mount_point(const std::string& path) {
+  std::error_code unreadable;
+  return fs::status(path, unreadable).type() != fs::file_type::not_found;
+}
+
+/// Unlike create_directories, this does not access an existing mount. Only the driver can repair a broken one.
+error_or<> create_mount_point(const std::string& path) {
+  if (::mkdir(path.c_str(), 0777) == 0 || errno == EEXIST) return {};
+  return runtime::files::errno_failure("mkdir " + path);
+}
+
 /// The record of a volume has this key until the driver has mounted it. Its value is "no" or "uncertain".
 constexpr std::string_view mounted_key = "mounted";
 
 void create_record(const std::string& directory, const std::string& mount_point, api::json::object record) {
   if (!read_record(directory).empty()) return;
-  if (!fs::exists(mount_point)) record[mounted_key] = "no";
+  if (!has_mount_point(mount_point)) record[mounted_key] = "no";
   write_record(directory, record);
 }
 
@@ -239,7 +253,7 @@ error_or<> stage(const mount_order& o, bool already_staged) {
       return failure("volume uses the ReadWriteOncePod access mode and is already in use by another pod");
     kubelet::write_file(fmt::format("{}/{}", holders_of(place), o.use->pod->uid()), "", 0600);
     if (!o.by->stages || already_staged) return {};
-    fs::create_directories(stage_of(place));
+    if (auto created = create_mount_point(stage_of(place)); !created) return created;
     v1::NodeStageVolumeRequest r;
     r.set_volume_id(handle);
     r.set_staging_target_path(for_driver(o, stage_of(place)));
@@ -300,7 +314,7 @@ std::vector<held_volume> held_by(const std::string& pod_directory) {
                   fs::path(pod_directory).filename().string()};
     v.persistent = api::string_at(record, {"volumeLifecycleMode"}) != "Ephemeral";
     // Without a record and a mount point, the node stopped before it called the driver.
-    if (!v.driver.empty() || fs::exists(target_of(v.directory), ignored)) out.push_back(std::move(v));
+    if (!v.driver.empty() || has_mount_point(target_of(v.directory))) out.push_back(std::move(v));
   }
   return out;
 }

@@ -52,6 +52,24 @@ TEST_F(drivers_test, a_volume_leaves_the_node_with_its_last_pod) {
   EXPECT_TRUE(std::filesystem::is_empty(home + "/plugins/kubernetes.io/csi/test.csi"));
 }
 
+TEST_F(drivers_test, the_driver_can_repair_a_broken_staging_mount) {
+  namespace fs = std::filesystem;
+  describe_driver(R"({"attachRequired":false})");
+  ASSERT_EQ(prepare(use("p1")), "");
+  end();
+  // Like a stale NFS mount or a failed XFS disk, a link to itself exists but makes stat fail.
+  const auto staged = fs::directory_iterator(home + "/plugins/kubernetes.io/csi/test.csi")->path() / "globalmount";
+  fs::remove_all(staged);
+  fs::create_symlink("globalmount", staged);
+  on_call = [&](const std::string& verb) {
+    if (verb == "stage" && fs::is_symlink(staged) && fs::remove(staged)) fs::create_directory(staged);
+    return 0;
+  };
+  begin();
+  EXPECT_EQ(prepare(use("p2")), "");
+  EXPECT_EQ(driver->calls(), calls(2, "stage vol-1 fs= mode=1"));
+}
+
 TEST_F(drivers_test, a_read_write_once_pod_volume_serves_one_pod_at_a_time) {
   describe_driver(R"({"attachRequired":false})");
   const auto* spec = R"({"csi":{"driver":"test.csi","volumeHandle":"vol-1"},"accessModes":["ReadWriteOncePod"]})";
