@@ -20,7 +20,7 @@ constexpr api::duration unmount_limit = std::chrono::minutes(6); // As kube-cont
 storagev1::volume_attachment_spec spec_of(storagev1::volume_attachment attachment) { return attachment.spec(); }
 api::string_list volumes_in_use(corev1::node node) { return node.status().volumes_in_use(); }
 
-/// The nodes with pods that use the claim, each with one of them.
+/// The nodes with pods that use the claim, each with one of them. A pod that is not terminating is preferred.
 std::map<std::string, api::object_ptr, std::less<>> users_of(const attachment_view& view, const api::object& volume) {
   std::map<std::string, api::object_ptr, std::less<>> out;
   const auto reference = corev1::persistent_volume(volume).spec().claim_ref();
@@ -29,10 +29,11 @@ std::map<std::string, api::object_ptr, std::less<>> users_of(const attachment_vi
   if (!known || corev1::persistent_volume_claim(*known).spec().volume_name() != volume.name()) return out;
   for_each_in(view.pods, claim.ns, [&](const api::object_ptr& pod) {
     auto node = corev1::pod(*pod).spec().node_name();
-    if (node.empty() || api::is_terminal(*pod) || out.contains(node)) return;
+    if (node.empty() || api::is_terminal(*pod)) return;
+    if (const auto found = out.find(node); found != out.end() && !found->second->deleting()) return;
     auto used = claims_of(*pod);
     if (std::ranges::find(used, claim) != used.end() && view.nodes.find({"", std::string(node)}))
-      out.emplace(node, pod);
+      out.insert_or_assign(std::string(node), pod);
   });
   return out;
 }
@@ -133,6 +134,8 @@ plan plan_volume_attachments(const attachment_view& view, const api::object_key&
   // it is listed, so that one of the two notices the other.
   out.then(tell_nodes(view.nodes, name, attached));
   for (auto& [node, pod] : wanted) {
+    // To fail over, Longhorn deletes the attachment of such a pod, and force-deletes the pod once it finds none.
+    if (pod->deleting() && !is_node_ready(view.nodes.find({"", node}))) continue;
     if (elsewhere && for_one_node(*volume)) {
       out.events.push_back({pod, true, "FailedAttachVolume",
                             fmt::format("Multi-Attach error for volume \"{}\" Volume is already exclusively attached "

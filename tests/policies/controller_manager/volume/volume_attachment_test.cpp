@@ -112,6 +112,26 @@ TEST(volume_attachment, stays_while_the_node_may_have_it_mounted) {
   EXPECT_EQ(w.nodes(), "");
 }
 
+TEST(volume_attachment, is_not_recreated_for_a_terminating_pod_on_a_failed_node) {
+  attachment_world w;
+  const api::object_key attachment{"", volumes::attachment_name("h", "d", "n1")};
+  w.pod("a", "n1");
+  w.edit(pods_type, {"n", "a"},
+         [](json::object& body) { body["metadata"].as_object()["deletionTimestamp"] = "2026-11-22T11:59:00Z"; });
+  w.say("n1", "{'conditions':[{'type':'Ready','status':'True'}]}");
+  w.look();
+  EXPECT_EQ(w.nodes(), "n1") << "the pod may still be running";
+  w.say("n1", "{'conditions':[{'type':'Ready','status':'Unknown'}]}");
+  w.look();
+  EXPECT_EQ(w.nodes(), "n1") << "an existing attachment stays";
+  w.remove(attachments_type, attachment);
+  w.look();
+  EXPECT_EQ(w.nodes(), "");
+  w.pod("b", "n1");
+  w.look();
+  EXPECT_EQ(w.nodes(), "n1") << "another pod on the node is not terminating";
+}
+
 TEST(volume_attachment, is_listed_by_its_node_as_long_as_it_is_there) {
   attachment_world w;
   w.pod("a", "n1");
