@@ -121,6 +121,26 @@ def test_add_ons_find_the_directory_in_the_command_line_of_a_kubelet_process(c):
         wait_for("the process to exit", lambda: not kubelet_processes(on_host))
 
 
+def test_down_unmounts_a_csi_volume_between_its_user_and_the_pod_that_serves_it(c):
+    with node(c) as (_, host, k):
+        notes = f"{host.data}/notes"
+        shell(host, f"mkdir {notes}")
+
+        def noting(name, on_stop):
+            script = f"trap '{on_stop} >>/v/notes/order; exit' TERM; touch /v/notes/{name}; while :; do sleep 1 & wait; done"
+            made = mounting(name, {"hostPath": {"path": host.data}}, mountPropagation="HostToContainer")
+            made["spec"]["containers"][0]["command"] = ["sh", "-c", script]
+            return made
+
+        k.apply(noting("app", "echo app"), noting("engine", "grep -c csi-volume /proc/mounts"))
+        wait_for("both signal handlers", lambda: shell(host, f"ls {notes}").split() == ["app", "engine"])
+        uid = k.json("get", "pod", "app")["metadata"]["uid"]
+        for path in (f"pods/{uid}/volumes/kubernetes.io~csi/v/mount", "plugins/kubernetes.io/csi/d/h/globalmount"):
+            shell(host, f"mkdir -p {host.data}/{path}; mount -t tmpfs csi-volume {host.data}/{path}")
+        shell(host, f"env -u TROUPE_DOWN_FORCE {c.troupe} down --data-dir {host.data}")
+        expect_equal(shell(host, f"cat {notes}/order").split(), ["app", "0"])
+
+
 def test_the_directory_of_another_kubelet_is_left_alone(c):
     with node(c, set_up=f"mkdir {KUBELET}; touch {KUBELET}/config.yaml") as (_, host, k):
         k.apply(mounting("agent", {"hostPath": {"path": KUBELET}}))

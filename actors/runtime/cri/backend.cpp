@@ -6,6 +6,7 @@
 #include "actors/runtime/embedded/usage.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/network_switch.hpp"
+#include "actors/runtime/stop_order.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/runtime/slice.hpp"
 #include <chrono>
@@ -325,17 +326,19 @@ void cri_backend::watch(std::function<void(std::string)> ended) {
 }
 
 void cri_backend::end_everything() {
-  auto found = recover();
-  std::vector<std::future<void>> ending;
-  for (auto& c : found.containers) {
-    if (c.status.state != runtime::container_state::running) continue;
-    auto r = container_request<v1::StopContainerRequest>(c.status.id);
-    r.set_timeout(runtime::grace_period(c.status.config).count());
-    // If no thread can be created, the call is deferred to `wait`.
-    ending.push_back(std::async(std::launch::async | std::launch::deferred, [this, r] { (void)client_.call(r); }));
-  }
-  for (auto& one : ending)
-    one.wait();
+  const auto stop = [this](const std::vector<runtime::container_record>& containers) {
+    std::vector<std::future<void>> ending;
+    for (auto& c : containers) {
+      if (c.status.state != runtime::container_state::running) continue;
+      auto r = container_request<v1::StopContainerRequest>(c.status.id);
+      r.set_timeout(runtime::grace_period(c.status.config).count());
+      // If no thread can be created, the call is deferred to `wait`.
+      ending.push_back(std::async(std::launch::async | std::launch::deferred, [this, r] { (void)client_.call(r); }));
+    }
+    for (auto& one : ending)
+      one.wait();
+  };
+  runtime::stop_volume_users_first(config_.node.data_dir, recover().containers, stop);
 }
 
 std::vector<std::string> cri_backend::purge_everything() {

@@ -9,6 +9,7 @@
 #include "actors/runtime/interface/embedded.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/host_logs.hpp"
+#include "actors/runtime/stop_order.hpp"
 #include "net/cni/plugin.hpp"
 #include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
@@ -124,24 +125,25 @@ void machine::exec(const container_record& c, const std::vector<std::string>& co
 }
 
 void machine::end_everything() {
-  using clock = std::chrono::steady_clock;
-  constexpr std::chrono::seconds kill_limit{2};
-  std::multimap<clock::time_point, container_record> ending; // By the end of their grace periods.
-  const auto now = clock::now();
-  auto found = recover();
-  for (auto& c : found.containers) {
-    if (c.status.state != container_state::running) continue;
-    const auto grace = grace_period(c.status.config);
-    (void)signal(c, c.stop_signal);
-    ending.emplace(now + grace, std::move(c));
-  }
-  for (auto& [end, c] : ending) {
-    auto left = std::max(end - clock::now(), clock::duration{});
-    const auto process = running_process(c.status.pid, c.start_ticks);
-    if (!process || process->wait(std::chrono::ceil<std::chrono::milliseconds>(left))) continue;
-    (void)signal(c, SIGKILL);
-    process->wait(kill_limit);
-  }
+  stop_volume_users_first(config_.data_dir, recover().containers, [this](std::vector<container_record> containers) {
+    using clock = std::chrono::steady_clock;
+    constexpr std::chrono::seconds kill_limit{2};
+    std::multimap<clock::time_point, container_record> ending; // By the end of their grace periods.
+    const auto now = clock::now();
+    for (auto& c : containers) {
+      if (c.status.state != container_state::running) continue;
+      const auto grace = grace_period(c.status.config);
+      (void)signal(c, c.stop_signal);
+      ending.emplace(now + grace, std::move(c));
+    }
+    for (auto& [end, c] : ending) {
+      auto left = std::max(end - clock::now(), clock::duration{});
+      const auto process = running_process(c.status.pid, c.start_ticks);
+      if (!process || process->wait(std::chrono::ceil<std::chrono::milliseconds>(left))) continue;
+      (void)signal(c, SIGKILL);
+      process->wait(kill_limit);
+    }
+  });
 }
 
 std::vector<std::string> machine::purge_everything(bool images) {

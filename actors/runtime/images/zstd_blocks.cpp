@@ -16,7 +16,7 @@ public:
     ZSTD_outBuffer out{buffer_.data(), buffer_.size(), 0};
     while (out.pos == 0) {
       if (in_.pos == in_.size && !has_more_output_) {
-        const auto block = packed_();
+        auto block = packed_();
         if (!block) return block;
         if (block->empty()) return is_in_frame_ ? failure("the zstd data is truncated") : block;
         in_ = {block->data(), block->size(), 0};
