@@ -151,6 +151,8 @@ std::optional<http_routes::backend> nginx_routes::backend_for(const api::object_
     options.external.reset();
     options.client.reset();
     options.path_rules.clear();
+    // cert-manager can add its path to an Ingress whose rewrite-target is meant for the other paths.
+    if (route.path.find('(') == std::string::npos) options.rewrite.reset();
   }
   const bool regex = route.how == http_routes::path_match::regex;
   if (options.rewrite && regex && options.rewrite->target != http_routes::text_template{{route.path}})

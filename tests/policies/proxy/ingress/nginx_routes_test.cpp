@@ -49,6 +49,12 @@ TEST(nginx_routes, every_server_snippet_of_a_host_applies_and_an_unenforced_one_
   EXPECT_EQ(rules, "^/z 403;^ 503;^/x 301;");
 }
 
+TEST(nginx_routes, a_challenge_is_not_rewritten) {
+  const auto table = routes_of({annotated("a/1", {{"rewrite-target", "/$2"}}, "/.well-known/acme-challenge/x")});
+  ASSERT_EQ(table.backends.size(), 1U);
+  EXPECT_FALSE(table.backends.begin()->second.options.value_or(http_routes::route_options{}).rewrite);
+}
+
 TEST(nginx_routes, client_certificates_cover_a_host_but_not_an_older_namespace) {
   const annotation_list with_ca{{"auth-tls-secret", "ca"}};
   auto table = routes_of({annotated("a/1", with_ca, "/a"), annotated("b/1", {}, "/b"), annotated("b/2", with_ca, "/c"),
