@@ -16,7 +16,8 @@ OLD_PROXIES_MAX, EXEC_SESSIONS_MAX = 10, 64
 
 def balancer(port):
     fields = {"type": "LoadBalancer", "externalTrafficPolicy": "Local", "healthCheckNodePort": port}
-    return service(f"port-{port}", "box", 40000 + port % 1000, **fields)
+    # A random node port could be the health check port of a later Service.
+    return service(f"port-{port}", "box", 40000 + port % 1000, allocateLoadBalancerNodePorts=False, **fields)
 
 
 def ports_of_the_node_stay_free(k, host):
