@@ -209,23 +209,30 @@ bool returns_error(const nginx_directive& directive) {
   return words.front() == "return" && words.size() > 1 && text::parse_integer<int>(words[1]).value_or(0) >= 400;
 }
 
-/// Such a location never reaches the backend in nginx, whatever it responds. Returns false for another directive.
+bool mentions_any_word(std::string_view source, std::initializer_list<std::string_view> words) {
+  const auto lower = text::lower(source);
+  return std::ranges::any_of(words, [&](auto word) { return lower.find(word) != lower.npos; });
+}
+
+/// Without proxy_pass, a location never reaches the backend in nginx, whatever it responds. Returns false for another
+/// directive, and for public files, for which the backend's response is better than an error.
 bool close_location(std::vector<snippet_rule>& to, const nginx_directive& directive) {
   const auto pattern = directive.words.front() == "location" ? location_pattern(directive.words) : std::nullopt;
-  if (!pattern || *pattern == "^/" || !contains_directive(directive, responds_or_redirects)) return false;
+  if (!pattern || *pattern == "^/" || !contains_directive(directive, responds_or_redirects) ||
+      contains_directive(directive, [](const nginx_directive& each) { return each.words.front() == "proxy_pass"; }) ||
+      mentions_any_word(directive.words.back(), {"robots", "health", "well-known", "favicon"}))
+    return false;
   to.push_back({*pattern, 503, {}});
   return true;
 }
 
-/// Redirects to another host or scheme, and responses to CORS preflight requests, are common and protect nothing.
+/// Most redirects protect nothing. One that depends on the client's identity, or leads to a login page, does.
 bool may_block_requests(const nginx_directive& directive) {
-  if (contains_directive(directive, returns_error)) return true;
-  if (!directive.has_block || !contains_directive(directive, responds_or_redirects)) return false;
-  const auto condition = text::join(directive.words, " ");
-  auto variable = std::string_view(condition).substr(std::min(condition.find('$'), condition.size() - 1) + 1);
-  const auto name = text::take_while(variable, [](char c) { return text::is_alnum(c) || c == '_'; });
-  return directive.words.front() != "if" || (name != "host" && name != "http_host" && name != "scheme" &&
-                                             name != "http_x_forwarded_proto" && name != "request_method");
+  return contains_directive(directive, returns_error) ||
+         (contains_directive(directive, responds_or_redirects) &&
+          mentions_any_word(directive.source,
+                            {"$cookie_", "$http_cookie", "$remote_", "$ssl_client", "$http_authorization", "token",
+                             "login", "signin", "sign_in", "/auth", "oauth"}));
 }
 
 } // namespace

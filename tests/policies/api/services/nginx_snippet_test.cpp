@@ -44,11 +44,16 @@ TEST(nginx_snippet, other_restrictions_stay_unenforced) {
 TEST(nginx_snippet, an_untranslated_response_closes_its_location_or_the_ingress) {
   for (const std::string snippet : {"if ($uri ~ a) { return\t403; }", "if ($uri ~ a) { return 503; }", "return 500;",
                                     "if ($cookie_a = '') { return 302 /login; }", "if ($host = a) { return  404; }",
-                                    "if ($uri ~ a) { rewrite ^ /login redirect; }", "location / { return 200; }"})
+                                    "if ($uri ~ a) { rewrite ^ /login redirect; }", "rewrite ^/admin /login redirect;"})
     EXPECT_TRUE(has_unenforced_restriction(translate_snippet(snippet))) << snippet;
   for (const std::string snippet : {"if ($host = 'www.a') { return 301 https://a$request_uri; }",
-                                    "if ($request_method = OPTIONS) { return 204; }", "rewrite ^(/ui)$ $1/ redirect;"})
+                                    "if ($request_method = OPTIONS) { return 204; }", "rewrite ^(/ui)$ $1/ redirect;",
+                                    "if ($request_uri = /) { return 302 /ui; }", "if ($cors = true) { return 204; }"})
     EXPECT_FALSE(has_unenforced_restriction(translate_snippet(snippet))) << snippet;
+  for (const std::string snippet :
+       {"location = /robots.txt { return 200 a; }",
+        "location /a { if ($request_method = OPTIONS) { return 204; } proxy_pass http://b; }"})
+    EXPECT_TRUE(translate_snippet(snippet).rules.empty()) << snippet;
   for (const std::string snippet : {"location /a { return 200 ok; }", "location /a { rewrite ^ / permanent; }"}) {
     const auto translated = translate_snippet(snippet);
     EXPECT_EQ(translated.rules, (std::vector<snippet_rule>{{"^/a", 503, ""}})) << snippet;
