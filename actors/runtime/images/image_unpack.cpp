@@ -6,6 +6,7 @@
 #include "net/process/fd.hpp"
 #include "net/registry/digest.hpp"
 #include "policies/runtime/image.hpp"
+#include "policies/runtime/xz_header.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>
 #include <archive.h>
@@ -329,8 +330,9 @@ struct plain_source {
 
   error_or<> open(block_source from) {
     packed = std::move(from);
-    // The first block can be shorter than the longest magic number.
-    for (constexpr std::size_t magic_bytes = 6; start.size() < magic_bytes;) {
+    // The first block can be shorter than the headers that are examined here.
+    using policies::oci::xz_magic;
+    while (start.size() < (start.starts_with(xz_magic) ? policies::oci::xz_header_bytes_max : xz_magic.size())) {
       const auto block = packed();
       if (!block) return tl::unexpected(block.error());
       if (block->empty()) break;
@@ -346,7 +348,9 @@ struct plain_source {
       unzip = zstd_blocks([this] { return next_packed(); }, check);
       return {};
     }
-    if (first.starts_with("\xfd\x37zXZ")) {
+    if (first.starts_with(xz_magic)) {
+      if (policies::oci::xz_dictionary_bytes(first) > std::uint64_t{128} << 20)
+        return failure("the xz dictionary is larger than 128 MiB; compress the layer with gzip or zstd");
       auto turn = wait_for_large_decoder(check);
       if (!turn) return tl::unexpected(turn.error());
       decoder_turn = std::move(*turn);
