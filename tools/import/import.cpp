@@ -275,8 +275,9 @@ void add_k3s_classes(session& s, candidates& all, bool source_has_helm) {
         "is added for the built-in Helm controller");
   json::value traefik = policies::ingress::own_class(false);
   place(traefik, "metadata.name") = "traefik";
-  add(std::ranges::any_of(all, [](auto& each) { return ingress_class_of(each.what.object) == "traefik"; }), traefik,
-      "is added: the built-in proxy serves this class, without Traefik's annotations");
+  add(std::ranges::any_of(all, [](auto& each) { return ingress_class_of(each.what.object) == "traefik"; }) &&
+          std::ranges::none_of(all, [](auto& each) { return k3s::installs_traefik(each.what.object); }),
+      traefik, "is added: the built-in proxy serves this class, without Traefik's annotations");
   add(std::ranges::any_of(all, [](auto& each) { return storage_classes_of(each.what.object).contains("local-path"); }),
       json::object{{"apiVersion", "storage.k8s.io/v1"},
                    {"kind", "StorageClass"},
