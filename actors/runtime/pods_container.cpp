@@ -3,6 +3,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/blocking/answer.hpp"
 #include "actors/runtime/pods.hpp"
+#include "actors/runtime/process_arguments.hpp"
 #include <csignal>
 #include <fmt/format.h>
 #include <utility>
@@ -24,6 +25,7 @@ caf::result<container_id> pods_state::create(const std::string& sandbox, const s
       auto made = m->meters.create([&] { return m->make_container(record, wanted); });
       return [=, this]() mutable {
         if (!made) return answer.deliver(make_error(errc::runtime_failed, made.error().message()));
+        drop_process_arguments(made->status.config);
         containers[made->status.id].record = *made;
         answer.deliver(container_id{made->status.id});
       };

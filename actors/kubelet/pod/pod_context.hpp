@@ -4,7 +4,6 @@
 #include "actors/framework/informer/pending_causes.hpp"
 #include "actors/kubelet/context.hpp"
 #include "actors/kubelet/messages.hpp"
-#include "actors/kubelet/pod/environment_reservation.hpp"
 #include "actors/runtime/interface/client.hpp"
 #include "policies/api/time.hpp"
 #include "policies/kubelet/offline/checkpoint.hpp"
@@ -83,7 +82,6 @@ public:
   pod_parent_actor kubelet;
   object_handle pod; ///< The newest known version.
   policies::node::pod_record record;
-  environment_reservation environments;
   tracing::context trace;                   ///< Empty once the pod is ready or has finished.
   policies::offline::checkpoint checkpoint; ///< Stays empty unless `saves_checkpoints`.
   api::time_point seen_since{};             ///< When this actor started, by `steady_now`.

@@ -199,8 +199,7 @@ std::optional<std::string> text_in_volume(const std::string& root, const std::st
     size += static_cast<std::size_t>(n);
   if (n < 0) throw fail(std::strerror(errno));
   if (size > env_file_max) throw fail("it is larger than 1 MiB");
-  out.resize(size);
-  return out;
+  return out.substr(0, size);
 }
 
 } // namespace
@@ -313,8 +312,13 @@ std::string writable_layer(std::uint32_t process) {
 
 policies::node::env_file_texts read_env_files(const env_file_places& places) {
   policies::node::env_file_texts out;
-  for (auto& [file, root] : places)
-    out[file] = text_in_volume(root, file.path);
+  std::size_t total = 0;
+  for (auto& [file, root] : places) {
+    const auto& content = out[file] = text_in_volume(root, file.path);
+    total += content ? content->size() : 0;
+    if (total > 4 * env_file_max)
+      throw std::runtime_error("the container's environment variable files are larger than 4 MiB in total");
+  }
   return out;
 }
 

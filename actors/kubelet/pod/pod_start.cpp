@@ -7,6 +7,7 @@
 #include "actors/kubelet/interface/sandbox_hook.hpp"
 #include "actors/kubelet/kubelet_metrics.hpp"
 #include "actors/kubelet/pod/container_image.hpp"
+#include "actors/kubelet/pod/environment_reservation.hpp"
 #include "actors/kubelet/pod/pod_claims.hpp"
 #include "actors/kubelet/pod/pod_containers.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
@@ -244,18 +245,18 @@ private:
   }
 
   void reserve_environment(const std::vector<std::pair<std::string, std::string>>& variables,
-                           const std::vector<std::string>& command, const std::vector<std::string>& args) const {
-    std::size_t bytes = (variables.size() + command.size() + args.size()) * node::expansion_overhead_bytes;
+                           const std::vector<std::string>& command, const std::vector<std::string>& args) {
+    std::size_t bytes = (variables.size() + command.size() + args.size()) * sizeof(variables.front());
     for (const auto& [name, value] : variables)
       bytes += name.size() + value.size();
     for (const auto* words : {&command, &args})
       for (const auto& word : *words)
         bytes += word.size();
     const auto limit = context_.ctx->env->memory()->share(32, std::size_t{8} << 20, SIZE_MAX);
-    if (context_.environments.resize(context_.ctx->environment_bytes, limit, name_, bytes)) return;
+    if (environment_.resize(bytes, limit)) return;
     throw failed(config_error,
-                 fmt::format("the environments and command lines of this node's pods would exceed {} MiB; mount large "
-                             "values as files, or set enableServiceLinks to false",
+                 fmt::format("the containers that are starting on this node have more than {} MiB of environment "
+                             "variables and arguments; this one is retried",
                              limit >> 20));
   }
 
@@ -393,6 +394,7 @@ private:
   std::string name_;
   std::string sandbox_;
   std::uint32_t attempt_;
+  environment_reservation environment_{context_.ctx->environment_bytes};
   node::container_inputs inputs_;
   std::vector<std::int64_t> volume_groups_;
   bool cancellable_ = true;

@@ -11,6 +11,7 @@
 #include "actors/runtime/images/layer_stack.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/host_logs.hpp"
+#include "actors/runtime/process_arguments.hpp"
 #include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
 #include "net/process/user_namespace.hpp"
@@ -501,6 +502,7 @@ error_or<container_record> container_manager::create(const sandbox_record& s, co
     const host_logs logs(where_.data);
     if (auto done = logs.prepare(config.log_path); !done) return done;
     logs.link(config, c.status.id);
+    drop_process_arguments(c.status.config);
     return save(c);
   };
   if (auto done = make(); !done) {

@@ -159,6 +159,12 @@ struct builder {
   }
 
   error_or<> set(std::string_view name, std::string value) {
+    // crun cuts such a value too. runc would fail, and quote the value, which may be a Secret's, in its error.
+    if (const auto end = value.find('\0'); end != std::string::npos) {
+      value.resize(end);
+      if (out.complaints.size() < 10)
+        out.complaints.push_back(fmt::format("The value of {} was cut at its first NUL byte.", name));
+    }
     const auto bytes = name.size() + value.size() + expansion_overhead_bytes;
     if (bytes > bytes_left) return too_large(name);
     bytes_left -= bytes;

@@ -198,6 +198,11 @@ TEST_F(pod_files, files_for_variables_are_read_inside_their_volume_only) {
   EXPECT_EQ((texts[{"v", "outside"}]), std::nullopt);
   EXPECT_EQ((texts[{"v", "none"}]), std::nullopt);
   EXPECT_THROW((void)read_env_files({{{"v", "d"}, v}}), std::runtime_error);
+  write_file(v + "/large", std::string(900'000, 'a'), 0600);
+  env_file_places aliases;
+  for (std::string path = "large"; aliases.size() < 5; path.insert(0, "./"))
+    aliases.push_back({{"v", path}, v});
+  EXPECT_THROW((void)read_env_files(aliases), std::runtime_error);
 }
 
 TEST_F(pod_files, a_pinned_sub_path_is_unmounted_before_its_pod_is_removed) {

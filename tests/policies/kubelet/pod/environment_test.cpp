@@ -29,6 +29,11 @@ std::string run(std::string_view container) {
   return text;
 }
 
+TEST(environment, a_value_ends_at_a_nul_byte) {
+  EXPECT_EQ(run(R"({"env":[{"name":"A","value":"x\u0000y"}]})"),
+            "A=x;DB_SERVICE_HOST=10.96.0.9;!The value of A was cut at its first NUL byte.");
+}
+
 TEST(environment, variables_in_order) {
   EXPECT_EQ(
       run(R"x({"env":[{"name":"A","value":"x"},{"name":"B","value":"$(A)-$(C)-$(DB_SERVICE_HOST)"},{"name":"C",
