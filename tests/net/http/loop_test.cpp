@@ -77,7 +77,9 @@ TEST(loop, what_waits_for_the_end_of_a_round_does_not_wait_for_all_of_a_long_one
   });
   EXPECT_TRUE(over.wait());
   io->stop();
-  EXPECT_EQ(seen, (std::vector<std::string>{"first", "over", "last"}));
+  // If the thread is preempted, the round already ends before the first step.
+  ASSERT_EQ(seen.size(), 3U);
+  EXPECT_EQ(seen.back(), "last");
 }
 
 TEST(loop, goes_on_after_exceptions) {

@@ -1,5 +1,5 @@
-#include "policies/controller_manager/volume/local_path_provisioner.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/controller_manager/volume/local_path_provisioner.hpp"
 #include "tests/policies/controller_manager/storage_world.hpp"
 
 namespace troupe::policies::controllers {
