@@ -8,7 +8,7 @@ import dataclasses
 import os
 
 from extensions import backup
-from harness import IMAGE, config_map, container, deployment, service
+from harness import IMAGE, config_map, container, deployment, pod, service
 
 NETWORKING = "networking.k8s.io/v1"
 # The harness's script starts a process every second, which is too much for this many pods.
@@ -58,8 +58,8 @@ def ingress(host, name="app", port=80, **spec):
 
 
 def job_spec(script, **more):
-    pod = {"restartPolicy": "Never", "terminationGracePeriodSeconds": 1, "containers": [container(script)]}
-    return {"backoffLimit": 0, "template": {"spec": pod}, **more}
+    spec = {"restartPolicy": "Never", "terminationGracePeriodSeconds": 1, "containers": [container(script)]}
+    return {"backoffLimit": 0, "template": {"spec": spec}, **more}
 
 
 def with_helper(job):
@@ -178,10 +178,6 @@ WORKLOADS = {
     "cron-job-fails": Breakage("exited with 1", [cron_job("exit 1")], [("create", "job", "once", "--from=cronjob/app")]),
     "autoscaler-without-requests": Breakage("FailedGetResourceMetric", [autoscaler("app"), app()]),
     "autoscaler-target": Breakage("NotFound.*deployment/absent", [autoscaler("absent")]),
-    "budget-blocks-drain": Breakage(
-        "BlocksEvictions",
-        [named("policy/v1", "PodDisruptionBudget", "app", spec={"minAvailable": 1, "selector": APART["labelSelector"]}), app()],
-    ),
     "job-with-helper": Breakage("ContainerStillRunning", [named("batch/v1", "Job", "app", spec=with_helper(job_spec("true")))]),
     "role-api-group": Breakage("WrongAPIGroup", wrong_role()),
     "operator-fails": Breakage("BackupFailed: no such bucket", [{**backup("example.com/v1", "app"), "status": FAILED_BACKUP}]),
@@ -251,7 +247,7 @@ DEPENDENCIES = {
     "endpoint-port-name": Breakage("EndpointPortMismatch", manual_service("db")),
     "closed-second-port": Breakage("NotListening.*9090", [ingress("second", port=9090), TWO_PORTS, app()]),
     "service-protocol": Breakage("WrongProtocol", [service("app", "app", ports=[{"port": 8080, "protocol": "UDP"}]), app()]),
-    "daemon-set-without-nodes": Breakage("NoNodes", [SERVICE, NO_NODES]),
+    "daemon-set-without-nodes": Breakage("NoNodes", [ingress("gpu"), SERVICE, NO_NODES]),
     "cron-job-secret": Breakage("NotFound.*secret/absent", [cron_job_without_secret()]),
     "two-budgets": Breakage("OverlappingBudgets", [budget("a", maxUnavailable=1), budget("b", maxUnavailable=1), app()]),
     "post-start-hook": broken_app("FailedPostStartHook", lifecycle={"postStart": {"exec": {"command": ["false"]}}}),
@@ -277,7 +273,10 @@ HEALTHY = {
     "suspended-job": healthy(named("batch/v1", "Job", "app", spec=job_spec("true", suspend=True))),
     "long-job": healthy(named("batch/v1", "Job", "app", spec=job_spec(IDLE))),
     "finished-job": healthy(named("batch/v1", "Job", "app", spec=job_spec("true"))),
-    "idle-daemon-set": healthy(NO_NODES),
+    "idle-daemon-set": healthy(SERVICE, NO_NODES),
+    "future-replica": healthy(service("app", "app", selector={"statefulset.kubernetes.io/pod-name": "app-2"})),
+    "strict-budget": healthy(budget("app", minAvailable=1), app()),
+    "optional-lookup": healthy(pod("app", "trap 'exit 0' TERM; while :; do nslookup cache; sleep 3 & wait; done")),
     "no-replicas": healthy(app(replicas=0)),
     "paused-after-rollout": healthy(app(), then=[("rollout", "status", "deploy/app"), ("rollout", "pause", "deploy/app")]),
     "held-update": healthy(

@@ -10,6 +10,21 @@ from hosts import Hosts
 RUNS = "hosts"
 
 
+def check_unknown_condition(c, fleet, k, host):
+    def set_condition(status):
+        patch = {"status": {"conditions": [{"type": "KernelDeadlock", "status": status, "reason": "TaskHung"}]}}
+        k.run("patch", "node", host.name, "--subresource=status", "-p", json.dumps(patch))
+
+    set_condition("True")
+    wait_for("the condition", lambda: "KernelDeadlock" in fleet.of(host, "status"))
+    for command in ("inspect problems", f"inspect why node/{host.name}", "inspect why -A"):
+        expect_equal(fleet.of(host, *command.split()).count("TaskHung"), 1)
+    expect_in("KernelDeadlock", host.call(c.troupe, "doctor", "--data-dir", host.data, "--skip", "host,pod-traffic").stdout)
+    expect_in('troupe_health_problems{reason="NodeConditionFailing"} 1', k.run("get", "--raw", "/metrics"))
+    set_condition("False")
+    wait_for("the end of the condition", lambda: "KernelDeadlock" not in fleet.of(host, "status"))
+
+
 def test_a_problem_is_shown_by_every_command(c):
     with Hosts(2) as hosts:
         server, worker = hosts
@@ -36,6 +51,8 @@ def test_a_problem_is_shown_by_every_command(c):
 
         k.run("delete", "deploy/web")
         wait_for("the end of the problem", lambda: "PodsKeepFailing" not in fleet.of(server, "status"))
+
+        check_unknown_condition(c, fleet, k, server)
 
         fleet.processes[worker].signal(signal.SIGSTOP)
         status = fleet.of(worker, "status")

@@ -15,7 +15,11 @@ namespace {
 namespace inspection = policies::inspection;
 namespace json = api::json;
 
-constexpr int problem_found = 3; ///< The exit status with --exit-code
+/// A pipeline must not continue while a rollout is in progress, although that is not a problem.
+int exit_status(const inspect_settings& s, bool has_problem, const std::vector<inspection::reason>& notes) {
+  constexpr int not_healthy = 3;
+  return s.exit_code && (has_problem || count_in_progress(notes) > 0) ? not_healthy : 0;
+}
 
 api::time_point now() { return std::chrono::time_point_cast<api::duration>(std::chrono::system_clock::now()); }
 
@@ -51,11 +55,11 @@ int show_why(const inspect_settings& s) {
     const auto ns = s.all_namespaces ? std::string() : cluster.ns();
     const auto result = cluster.require([&](auto& notes) { return diagnose_namespace(ns, notes, now()); });
     print_diagnosis(s, result, "problems", result.found.unreadable);
-    return !result.found.problems.empty() && s.exit_code ? problem_found : 0;
+    return exit_status(s, !result.found.problems.empty(), result.found.notices);
   }
   const auto result = diagnose_target(cluster, s);
   print_diagnosis(s, result, "reasons", result.unreadable);
-  return root_cause(result.reasons) && s.exit_code ? problem_found : 0;
+  return exit_status(s, root_cause(result.reasons) != nullptr, result.reasons);
 }
 
 } // namespace troupe::tools::inspect

@@ -5,6 +5,8 @@
 #include "actors/framework/informer/history.hpp"
 #include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/framework/health/conditions.hpp"
+#include "policies/framework/health/problems/node_condition_failing.hpp"
 #include "policies/framework/health/problems/node_labels_not_written.hpp"
 #include "policies/framework/health/problems/node_lease_not_renewed.hpp"
 #include "policies/framework/health/problems/node_registration_failed.hpp"
@@ -40,6 +42,13 @@ std::vector<rules::node_image> node_images_of(const std::vector<runtime::image_i
 /// An empty `cause` reports success.
 void node_manager::report_node_call(const health::problem_kind& kind, const std::string& cause) {
   context_.problems.set(kind, context_.node_subject(), cause);
+}
+
+void node_manager::node_changed() {
+  if (node_)
+    context_.problems.set(health::node_condition_failing, context_.node_subject(),
+                          policies::health::node_conditions_cause(node_->body(), context_.now()));
+  on_changed_();
 }
 
 /// Finds out whether the host has everything that the runtime needs to start containers.
@@ -130,7 +139,7 @@ void node_manager::registered(const object_handle& stored) {
   start_task(renew_lease());
   sync_status();
   on_registered_();
-  on_changed_();
+  node_changed();
 }
 
 void node_manager::set_pressure(const rules::node_pressure& now) {
@@ -212,7 +221,7 @@ task<> node_manager::update_node_status() {
   const auto stored = found && found->ok() ? found->object : object_handle();
   if (stored) merge_conditions(stored->status());
   if (stored && stored->revision() > node_->revision()) node_ = stored;
-  on_changed_();
+  node_changed();
 
   // The runtime may wait for a hung disk. That must not make the node unready, because its pods still serve traffic.
   if (!host_.disk_hung) co_await read_runtime();
@@ -254,7 +263,7 @@ task<> node_manager::update_node_status() {
     reported_ = status;
     reported_at_ = context_.now();
     if (reply->object && reply->object->revision() > node_->revision()) node_ = reply->object;
-    on_changed_();
+    node_changed();
   } else if (reply && reply->code == 404) { // A running kubelet recreates its deleted Node.
     node_ = object_handle();
     has_lease_ = false;
@@ -292,7 +301,7 @@ void node_manager::on_update(const informer::update& update) {
     if (c.after && c.after->uid() == node_->uid() &&
         (c.after->revision() >= node_->revision() || informer::is_reverted(c)))
       node_ = c.after;
-  on_changed_();
+  node_changed();
 }
 
 } // namespace troupe::actors::kubelet

@@ -46,6 +46,8 @@ private:
   /// Returns null if the API server does not respond. A lasting failure raises the health problem `kind`.
   task<shared<apiserver::reply>> try_call(apiserver::call_ptr call, const health::problem_kind& kind);
   void report_node_call(const health::problem_kind& kind, const std::string& cause);
+  /// Mirrors the bad conditions of the Node as a health problem, so that every tool shows them.
+  void node_changed();
   task<policies::node::node_health> check_runtime();
   task<> read_runtime();
   [[nodiscard]] policies::node::node_health current_health() const;

@@ -4,6 +4,7 @@
 #include "policies/diagnostics/doctor/host_checks.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
 #include "policies/framework/components.hpp"
+#include "policies/framework/health/conditions.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <map>
@@ -23,15 +24,13 @@ std::string health_headline(const health::listed_problem& found) {
                      found.node);
 }
 
-/// Every condition other than Ready reports a problem when it is True.
-std::optional<finding> condition_problem(std::string_view node, const api::json::value& condition) {
-  const auto type = api::string_at(condition, {"type"}), status = api::string_at(condition, {"status"});
-  if ((status == "True") == (type == "Ready")) return std::nullopt;
+finding condition_problem(std::string_view node, metav1::condition condition) {
+  const auto type = condition.type(), status = condition.status();
   const bool is_outage = type == "Ready" || type == "PodNetworkDegraded" || type.ends_with("Unavailable");
   return finding{"nodes", is_outage ? verdict::failed : verdict::warning,
-                 fmt::format("Node {} has {}={} ({})", node, type, status, api::string_at(condition, {"reason"})),
+                 fmt::format("Node {} has {}={} ({})", node, type, status, condition.reason()),
                  fmt::format("Run 'troupe doctor' on that host, and 'troupe inspect why node/{}'.", node),
-                 std::string(api::string_at(condition, {"message"}))};
+                 std::string(condition.message())};
 }
 
 } // namespace
@@ -94,11 +93,28 @@ findings check_conditions(const api::json::array& nodes) {
     if (std::ranges::none_of(conditions, [](const auto& each) { return api::string_at(each, {"type"}) == "Ready"; }))
       out.push_back({"nodes", verdict::failed, fmt::format("Node {} has not reported its status", name),
                      "Start the kubelet of that node, or delete the Node."});
-    for (const auto& condition : conditions)
-      if (auto problem = condition_problem(name, condition)) out.push_back(std::move(*problem));
+    if (const auto* object = node.if_object())
+      for (const auto condition : health::failing_node_conditions(*object))
+        out.push_back(condition_problem(name, condition));
   }
   return or_passed(std::move(out), "nodes",
                    fmt::format("{0} of {0} Nodes are Ready and report no problems", nodes.size()));
+}
+
+findings check_workloads(const api::json::object& scan) {
+  findings out;
+  for (const auto& each : api::list_at(scan, {"problems"})) {
+    const auto object = api::string_at(each, {"object"}), ns = api::string_at(each, {"namespace"});
+    // The checks "health" and "nodes" list these.
+    if (object == "cluster" || object.starts_with("node/") ||
+        api::string_at(each, {"evidence", "source"}).starts_with(inspection::health_report_source))
+      continue;
+    out.push_back({"workloads", verdict::warning,
+                   fmt::format("{}{}{} has a problem", object, ns.empty() ? "" : " in the namespace ", ns),
+                   fmt::format("Run 'troupe inspect why {}{}'.", ns.empty() ? "-A" : "-n ", ns),
+                   fmt::format("{}: {}", api::string_at(each, {"reason"}), api::string_at(each, {"message"}))});
+  }
+  return or_passed(std::move(out), "workloads", "No workload or Service has a problem of its own");
 }
 
 findings check_volumes(const api::json::array& items, const api::json::array& nodes) {

@@ -13,6 +13,8 @@ namespace troupe::policies::doctor {
 [[nodiscard]] findings check_health(const inspection::health_report& report);
 /// Checks the conditions of Node objects.
 [[nodiscard]] findings check_conditions(const api::json::array& nodes);
+/// `scan` is the response of `/troupe/v1/inspect/why` for all namespaces.
+[[nodiscard]] findings check_workloads(const api::json::object& scan);
 /// `items` are those of /troupe/v1/volumes/check. Volumes on hollow `nodes` have no data to lose.
 [[nodiscard]] findings check_volumes(const api::json::array& items, const api::json::array& nodes);
 /// `members` are the items of /troupe/v1/nodes.

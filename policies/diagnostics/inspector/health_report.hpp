@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/api/time.hpp"
 #include "policies/framework/health/problem.hpp"
 #include <map>
 #include <vector>
@@ -7,12 +8,15 @@
 namespace troupe::policies::inspection {
 
 inline constexpr const char* problems_path = "/troupe/v1/inspect/problems";
+/// The start of the evidence of a health problem in a diagnosis.
+inline constexpr std::string_view health_report_source = "the health report of ";
 
 /// The response of `problems_path`.
 struct health_report {
   std::vector<health::listed_problem> problems;
   std::size_t checked = 0;                      ///< The number of nodes that responded.
   std::map<std::string, std::string> unchecked; ///< The errors of the other nodes, by node name.
+  api::time_point read_at{};                    ///< The ages of the problems refer to this time, if it is set.
 };
 
 [[nodiscard]] health_report read_health_report(const api::json::object& response);

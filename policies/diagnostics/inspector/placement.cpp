@@ -93,7 +93,8 @@ std::optional<component> awaited_component(const json::object& object) {
   return std::nullopt;
 }
 
-std::optional<reason> outage_of(component awaited, const json::object& object, const std::vector<node_sample>& nodes) {
+std::optional<conclusion> outage_of(component awaited, const json::object& object,
+                                    const std::vector<node_sample>& nodes) {
   std::vector<std::string> unreachable;
   bool disabled = false;
   for (const auto& node : nodes) {
@@ -105,7 +106,7 @@ std::optional<reason> outage_of(component awaited, const json::object& object, c
   }
   if (nodes.empty()) return std::nullopt;
   const auto name = cluster::info_of(awaited).name;
-  reason out{name_of(object), awaited == component::scheduler ? codes::no_scheduler : codes::no_controller, {}};
+  conclusion out{awaited == component::scheduler ? codes::no_scheduler : codes::no_controller, {}};
   if (!unreachable.empty()) {
     out.text = fmt::format("the {} runs only on unreachable nodes: {}", name, text::join(unreachable, ", "));
   } else if (disabled) {

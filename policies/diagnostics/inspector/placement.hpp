@@ -19,7 +19,7 @@ namespace troupe::policies::inspection {
 
 /// Explains why no node runs the component that the object waits for. Returns nothing if a node that responded has
 /// it, or if the samples have no placement.
-[[nodiscard]] std::optional<reason> outage_of(cluster::component awaited, const api::json::object& object,
-                                              const std::vector<node_sample>& nodes);
+[[nodiscard]] std::optional<conclusion> outage_of(cluster::component awaited, const api::json::object& object,
+                                                  const std::vector<node_sample>& nodes);
 
 } // namespace troupe::policies::inspection

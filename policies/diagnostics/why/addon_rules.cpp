@@ -57,7 +57,7 @@ void check_runtime_socket(findings& out) {
     // A notice gets no advice, but a container can fail for this reason without logging it.
     const auto* hint =
         fails ? "" : "; to get one, start the node with '--runtime unix:///run/containerd/containerd.sock'";
-    out.add_detailed(codes::needs_containerd, fails ? "" : harmless,
+    out.add_detailed(out.spec("the runtime of its node"), codes::needs_containerd, fails ? "" : harmless,
                      fmt::format("container {} mounts {} to reach the container runtime, but {}{}", container.name(),
                                  path, no_runtime_socket, hint));
   }
@@ -65,7 +65,7 @@ void check_runtime_socket(findings& out) {
       std::ranges::any_of(api::object_or_empty(out.subject.object, {"spec", "nodeSelector"}),
                           [](const auto& label) { return label.key().starts_with("nvidia.com/gpu.deploy."); });
   if (is_gpu_operand && is_pending_with_event(out.subject, "no runtime for \"nvidia"))
-    out.add(codes::needs_containerd,
+    out.add(out.spec("the runtime of its node"), codes::needs_containerd,
             fmt::format("NVIDIA's GPU Operator installs its runtime handler through containerd, but {}",
                         no_runtime_socket));
 }

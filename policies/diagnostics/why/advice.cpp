@@ -51,6 +51,8 @@ constexpr advice_rule advice_rules[] = {
      "Exclude the webhook's own namespace with a namespaceSelector."},
     {codes::webhook_fails, "", depth::underlying,
      "Repair the webhook's Service, or delete its configuration if the software was uninstalled."},
+    {"", details::node_condition, depth::indirect,
+     "Run 'troupe doctor' on that node, or check the software that set the condition."},
     // Scheduling
     {codes::unschedulable, details::cordoned, depth::underlying,
      "Run 'kubectl uncordon' for the node when its maintenance is over. To run pods with local volumes elsewhere, "
@@ -72,7 +74,6 @@ constexpr advice_rule advice_rules[] = {
      "Let the pod run on the node that stores its volume, or move a local volume with 'troupe volume move'."},
     {codes::volume_on_cordoned_node, "", depth::underlying,
      "Run 'kubectl uncordon' for the node, or move the data with 'troupe volume move PVC --to NODE'."},
-    {codes::volume_moving, "", depth::notice, ""},
     {codes::volume_switching, "", depth::underlying,
      "Wait, and keep both nodes running. An interrupted 'troupe volume move' ends by itself."},
     {codes::unschedulable, causes::no_volume.id, depth::cause,
@@ -139,8 +140,6 @@ constexpr advice_rule advice_rules[] = {
      "application starts slowly, add a startupProbe."},
     {codes::failed_post_start_hook, details::killed_container, depth::underlying,
      "Correct the container's postStart hook."},
-    {codes::probe_port_closed, "", depth::indirect,
-     "Set the probe's port to one that the application listens on at the pod's address."},
     {codes::unexpanded_variable, "", depth::indirect, "Define the variable before the one that refers to it."},
     {codes::resize_pending, "", depth::cause, "Request less, or free the resource on the node."},
     {codes::trailing_newline, "", depth::indirect,
@@ -189,17 +188,12 @@ constexpr advice_rule advice_rules[] = {
     {codes::paused, "", depth::cause, "Run 'kubectl rollout resume OBJECT'."},
     {codes::stuck_on_old_pod, "", depth::underlying,
      "Delete that pod. The StatefulSet then creates it from the current template."},
-    {codes::update_held, "", depth::notice,
-     "To update the other pods, lower the partition, or delete them if the strategy is OnDelete."},
-    {codes::not_headless, "", depth::notice,
-     "If the pods need their own DNS names, recreate the Service with clusterIP: None."},
     {codes::service_mismatch, "", depth::indirect, "Correct serviceName, or the selector of that Service."},
     {codes::overlapping_budgets, "", depth::cause, "Delete one of the budgets, or narrow their selectors."},
     {codes::invalid_schedule, "", depth::cause,
      "Correct the schedule. For a CronJob that you start manually, set spec.suspend."},
     {codes::job_already_active, "", depth::indirect,
      "Delete the Job if it hangs. Set activeDeadlineSeconds to limit future runs."},
-    {codes::suspended, "", depth::notice, "To resume it, set spec.suspend to false."},
     {codes::no_parallelism, "", depth::cause, "Raise spec.parallelism. To pause a Job, set spec.suspend."},
     {codes::scaled_to_zero, "", depth::cause, "Raise spec.replicas, for example with 'kubectl scale'."},
     {codes::no_nodes, "", depth::cause,
@@ -229,7 +223,6 @@ constexpr advice_rule advice_rules[] = {
     {codes::no_local_endpoint, "", depth::cause,
      "Set internalTrafficPolicy to Cluster, or run a pod of the Service on every node."},
     {codes::certificate_expired, "", depth::underlying, "Renew the certificate, and update the Secret."},
-    {codes::certificate_expires_soon, "", depth::notice, "Renew the certificate, and update the Secret."},
     {codes::certificate_not_yet_valid, "", depth::underlying,
      "Check the issuer's clock, and issue the certificate again."},
     {codes::certificate_name_mismatch, "", depth::underlying,
@@ -243,9 +236,6 @@ constexpr advice_rule advice_rules[] = {
      "Set targetPort to the application's port. If the pod is not a server, narrow the selector."},
     {codes::listens_on_loopback, "", depth::cause, "Make the application listen on 0.0.0.0 or [::]."},
     {codes::no_target_port, "", depth::cause, "Set targetPort to the name or number of a container port."},
-    {codes::undeclared_target_port, "", depth::indirect,
-     "Set targetPort to the port that the application listens on. If it is correct, declare it in the pod "
-     "template."},
     {codes::service_port_not_found, "", depth::cause, "Use one of the Service's ports."},
     {codes::isolated, "", depth::cause,
      "Add an ingress rule for the port and its clients. 'troupe inspect why --from POD --to SERVICE' checks one "
@@ -305,8 +295,10 @@ constexpr advice_rule advice_rules[] = {
      "Remove the field; the documentation lists the differences from Kubernetes."},
 };
 
-constexpr std::array notices{codes::restarted, codes::running, codes::selects_no_pod, codes::unused_port,
-                             codes::wait_for_first_consumer};
+constexpr std::array notices{
+    codes::certificate_expires_soon, codes::in_progress, codes::not_headless, codes::restarted,   codes::running,
+    codes::selects_no_pod,           codes::suspended,   codes::unused_port,  codes::update_held, codes::volume_moving,
+    codes::wait_for_first_consumer};
 constexpr std::array symptoms{codes::back_off,
                               codes::backoff_limit_exceeded,
                               codes::containers_not_initialized,
@@ -358,6 +350,11 @@ advice advice_for(const reason& found) {
   return out;
 }
 
+std::string shown_fix(const reason& found) {
+  auto result = advice_for(found);
+  return result.level == depth::notice ? std::string() : std::move(result.fix);
+}
+
 bool is_notice(const reason& found) { return advice_for(found).level == depth::notice; }
 
 const reason* root_cause(const std::vector<reason>& reasons) {
@@ -382,7 +379,8 @@ api::json::object document(const reason& found) {
   if (!found.ns.empty()) out["namespace"] = found.ns;
   if (!found.detail.empty()) out["detail"] = found.detail;
   if (is_notice(found)) out["notice"] = true;
-  if (const auto fix = advice_for(found).fix; !fix.empty()) out["fix"] = fix;
+  if (const auto fix = shown_fix(found); !fix.empty()) out["fix"] = fix;
+  out["evidence"] = {{"source", found.seen.source}, {"time", api::format_time(found.seen.time)}};
   return out;
 }
 

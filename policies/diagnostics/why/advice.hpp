@@ -5,7 +5,7 @@ namespace troupe::policies::inspection {
 
 /// How far a reason is from the root cause. The deepest one is reported as the cause.
 enum class depth : std::uint8_t {
-  notice,     ///< Not a problem, such as a Job that is still running
+  notice,     ///< A note: only suspected, or expected, such as a Job that is still running
   symptom,    ///< Only says that something below is wrong
   indirect,   ///< Names a problem, but another reason often has the details
   cause,      ///< The default for a reason that a component or an operator has written
@@ -23,6 +23,8 @@ inline constexpr const char* harmless = "PossiblyIntended";
 
 /// Depends on the reason's code and detail, and never on its text.
 [[nodiscard]] advice advice_for(const reason& found);
+/// A note has no fix, because it is not known to describe a failure.
+[[nodiscard]] std::string shown_fix(const reason& found);
 [[nodiscard]] bool is_notice(const reason& found);
 
 /// Returns the first of the deepest reasons, or null if there are only notices.

@@ -60,7 +60,8 @@ void check_validity(findings& out, const X509& certificate, const std::string& s
   const auto from = certificate_time(X509_get0_notBefore(&certificate));
   const auto until = certificate_time(X509_get0_notAfter(&certificate));
   const auto report = [&](std::string_view code, std::string_view verb, std::chrono::sys_seconds time) {
-    out.add(code, fmt::format("the certificate in {} {} {}", secret, verb, api::format_time(time)));
+    out.add({"the certificate in " + secret, out.now}, code,
+            fmt::format("the certificate in {} {} {}", secret, verb, api::format_time(time)));
   };
   if (until < now)
     report(codes::certificate_expired, "expired at", until);
@@ -73,13 +74,16 @@ void check_validity(findings& out, const X509& certificate, const std::string& s
 void check_served(findings& out, const api::json::object& secret, const std::vector<std::string_view>& hosts) {
   const auto name = name_of(secret);
   const auto certificate = leaf_certificate(secret);
-  if (!certificate) return out.add(codes::invalid_certificate, name + " has no PEM certificate in the key tls.crt");
+  if (!certificate)
+    return out.add(current_observation("data", secret, out.now), codes::invalid_certificate,
+                   name + " has no PEM certificate in the key tls.crt");
   if (!has_key_of(secret, *certificate))
-    out.add(codes::invalid_certificate, fmt::format("tls.key of {} is not the private key of its certificate", name));
+    out.add(current_observation("data", secret, out.now), codes::invalid_certificate,
+            fmt::format("tls.key of {} is not the private key of its certificate", name));
   check_validity(out, *certificate, name);
   for (const auto host : hosts)
     if (!host.starts_with('*') && X509_check_host(certificate.get(), host.data(), host.size(), 0, nullptr) != 1)
-      out.add(codes::certificate_name_mismatch,
+      out.add(current_observation("data", secret, out.now), codes::certificate_name_mismatch,
               fmt::format("the certificate in {} is not valid for {}; its DNS names are: {}", name, host,
                           or_default(text::join(alternative_names(*certificate), ", "), "none")));
 }
@@ -99,7 +103,7 @@ void check_tls_hosts(findings& out, const std::vector<certificate_use>& uses) {
   const bool serves_one = std::ranges::any_of(rules, has_certificate);
   for (const auto rule : rules)
     if (!has_certificate(rule))
-      out.add_detailed(codes::no_certificate, serves_one ? harmless : "",
+      out.add_detailed(out.spec(), codes::no_certificate, serves_one ? harmless : "",
                        fmt::format("spec.tls does not list the host {}", rule.host()));
 }
 

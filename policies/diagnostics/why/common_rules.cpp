@@ -10,11 +10,6 @@ namespace troupe::policies::inspection {
 
 namespace {
 
-/// Suffixes of condition types.
-constexpr std::array bad_if_true{"Failed", "Failure", "Error", "Degraded", "Stalled", "Denied", "Conflicted"};
-constexpr std::array bad_if_false{"Ready",      "Available",   "Healthy",   "Synced", "Accepted",     "Programmed",
-                                  "Reconciled", "Established", "Succeeded", "Valid",  "ResolvedRefs", "Installed"};
-
 std::string_view phase_of(const api::json::object& object) {
   return api::string_at(object, {"status", "phase"}, api::string_at(object, {"status", "state"}));
 }
@@ -28,11 +23,11 @@ void check_deletion(findings& out) {
     std::string name = f.is_string() ? std::string(f.get_string()) : api::json::serialize(f);
     if (name == "foregroundDeletion") {
       for (auto& child : out.subject.children)
-        out.add(codes::dependent, fmt::format("{} must be deleted first", name_of(child)));
+        out.add(out.current("dependents"), codes::dependent, fmt::format("{} must be deleted first", name_of(child)));
       continue;
     }
     out.add_detailed(
-        codes::finalizer, name == "kubernetes.io/pvc-protection" ? details::claim_in_use : "",
+        out.current("metadata"), codes::finalizer, name == "kubernetes.io/pvc-protection" ? details::claim_in_use : "",
         fmt::format("the finalizer {} has not been removed by its controller; deletion was requested at {}", name,
                     since));
   }
@@ -41,23 +36,25 @@ void check_deletion(findings& out) {
                        "NamespaceContentRemaining", "NamespaceFinalizersRemaining"})
       out.add_condition(type, "True");
     for (auto& child : out.subject.children)
-      out.add(codes::content_remaining, fmt::format("{} still exists", name_of(child)));
+      out.add(out.current("dependents"), codes::content_remaining, fmt::format("{} still exists", name_of(child)));
   }
   const corev1::pod pod = o;
   const auto node = pod.spec().node_name();
   if (known_kind(o) == "Pod" && !node.empty() && !out.subject.unreadable.contains("nodes")) {
     if (out.subject.node.empty())
-      out.add(codes::node_gone, fmt::format("the node {} does not exist, so no kubelet can stop its containers", node));
+      out.add(out.node_state(), codes::node_gone,
+              fmt::format("the node {} does not exist, so no kubelet can stop its containers", node));
     else if (!has_condition(out.subject.node, "Ready", "True"))
-      out.add(codes::node_not_ready,
+      out.add(out.node_state(), codes::node_not_ready,
               fmt::format("the node {} has not confirmed that the containers have stopped", node));
     else if (out.count() == 0)
-      out.add(codes::terminating,
+      out.add(out.current("metadata"), codes::terminating,
               fmt::format("the kubelet of {} is stopping its containers; the grace period is {} s from {}", node,
                           pod.metadata().deletion_grace_period_seconds().value_or(0), since));
   }
   out.add_warning();
-  if (out.count() == 0) out.add(codes::terminating, fmt::format("it has been terminating since {}", since));
+  if (out.count() == 0)
+    out.add(out.current("metadata"), codes::terminating, fmt::format("it has been terminating since {}", since));
 }
 
 void check_references(findings& out) {
@@ -80,17 +77,16 @@ void check_references(findings& out) {
       // Add-ons such as Flux list the accounts of all their optional components in one binding.
       detail = harmless;
     }
-    out.add_detailed(codes::not_found, detail, std::move(message));
+    out.add_detailed(out.spec(fmt::format("a read of {}/{}", text::lower(each.kind), each.name)), codes::not_found,
+                     detail, std::move(message));
   }
 }
 
-bool reports_failure(metav1::condition condition) {
-  const auto type = condition.type();
-  const auto ends_type = [type](std::string_view suffix) { return type.ends_with(suffix); };
-  // "NoErrors" and "NotReady" invert the meaning of their suffix.
-  if (type.size() > 2 && type.starts_with("No") && (text::is_upper(type[2]) || type[2] == 't')) return false;
-  if (condition.status() == "True") return std::ranges::any_of(bad_if_true, ends_type);
-  return condition.status() == "False" ? std::ranges::any_of(bad_if_false, ends_type) : type == "Ready";
+void check_other_conditions(findings& out) {
+  const bool is_pod = known_kind(out.subject.object) == "Pod";
+  // A pod that has completed is not Ready.
+  for (const auto condition : conditions_of(out.subject.object))
+    if (health::reports_failure(condition) && (!is_pod || condition.status() == "True")) out.add(condition);
 }
 
 bool has_failed_phase(const api::json::object& object) {
@@ -100,14 +96,13 @@ bool has_failed_phase(const api::json::object& object) {
 
 void check_status(findings& out) {
   const auto& object = out.subject.object;
-  for (const auto condition : conditions_of(object))
-    if (reports_failure(condition)) out.add(condition);
+  check_other_conditions(out);
   if (has_failed_phase(object))
-    out.add(phase_of(object),
+    out.add(out.status(), phase_of(object),
             std::string(api::string_at(object, {"status", "message"}, "its status reports a failure")));
   const auto generation = api::object_view(object).generation();
   if (generation > api::int_at(object, {"status", "observedGeneration"}, generation))
-    out.add(codes::not_observed, "its controller has not observed its latest spec yet");
+    out.add(out.status(), codes::not_observed, "its controller has not observed its latest spec yet");
   // A warning outlives its cause, so a condition that reports success takes precedence.
   // A write conflict is a health problem for as long as it lasts.
   static constexpr std::array<std::string_view, 1> checked{health::write_conflict.reason};

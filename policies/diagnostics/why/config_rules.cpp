@@ -21,7 +21,7 @@ void check_expansion(findings& out, corev1::container container) {
     for (std::string_view rest = value; rest.find("$(") != std::string_view::npos;) {
       rest.remove_prefix(rest.find("$(") + 2);
       if (const auto name = text::take_until(rest, ')'); later.contains(name))
-        out.add_detailed(codes::unexpanded_variable, container.env_from().empty() ? "" : harmless,
+        out.add_detailed(out.spec(), codes::unexpanded_variable, container.env_from().empty() ? "" : harmless,
                          fmt::format("the variable {} of container {} refers to $({}), which is defined after it",
                                      variable.name(), container.name(), name));
     }
@@ -29,11 +29,11 @@ void check_expansion(findings& out, corev1::container container) {
 }
 
 /// `echo password | base64` adds one. A value with several lines is meant to have it.
-void check_line_breaks(findings& out, const config_use& use, const api::json::object& secret, bool is_ready) {
+void check_line_breaks(findings& out, const config_use& use, const api::json::object& secret) {
   for (const auto& [key, encoded] : api::string_map(api::find(secret, {"data"}))) {
     const auto value = text::decode_base64(encoded).value_or("");
     if ((use.key.empty() || use.key == key) && !value.empty() && value.find('\n') == value.size() - 1)
-      out.add_detailed(codes::trailing_newline, is_ready ? harmless : "",
+      out.add_detailed(current_observation("data", secret, out.now), codes::trailing_newline, harmless,
                        fmt::format("the key {} of secret/{}, which container {} reads, ends with a newline", key,
                                    use.name, use.container));
   }
@@ -47,7 +47,7 @@ void check_sub_path(findings& out, const config_use& use, const api::json::objec
   constexpr std::size_t listed_bytes_max = 300;
   const auto listed = text::join(keys, ", ");
   out.add_detailed(
-      codes::sub_path_not_found, is_ready ? harmless : "",
+      current_observation("keys", config, out.now), codes::sub_path_not_found, is_ready ? harmless : "",
       fmt::format(
           "the subPath {} of container {} mounts an empty directory, because {} has no such key; its keys: {}{}",
           use.key, use.container, name_of(config), or_default(listed, "none").substr(0, listed_bytes_max),
@@ -121,12 +121,12 @@ void check_config(findings& out) {
         pod.status().container_statuses().find_if([&](auto each) { return each.name() == use.container; });
     if (const auto started = status.state().running().started_at();
         started && last_write_of_key(*config, use, pod) > *started)
-      out.add(codes::config_changed,
+      out.add({"the managedFields of " + name_of(*config), last_write_of_key(*config, use, pod)}, codes::config_changed,
               fmt::format("{} changed after container {} started, and {} are not updated", name_of(*config),
                           use.container, use.is_variable ? "environment variables" : "subPath mounts"));
     if (!use.is_variable) check_sub_path(out, use, *config, status.ready());
     if (use.kind == "Secret" && use.is_variable && (status.state().running() || status.last_state().terminated()))
-      check_line_breaks(out, use, *config, status.ready());
+      check_line_breaks(out, use, *config);
   }
   for (const auto container : pod.spec().containers())
     check_expansion(out, container);

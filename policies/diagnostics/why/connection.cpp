@@ -79,26 +79,27 @@ tl::expected<connection_result, read_error> explain_connection(const connection_
   const auto from = gather(query.from, query.from_namespace, notes),
              to = gather(query.to, query.to_namespace, notes, gather_scope::without_dependencies);
   if (!from || !to) return tl::make_unexpected(from ? to.error() : from.error());
-  connection_result result{why(*to, now), {}, to->unreadable, {*from, *to}};
+  connection_result result{why(*to, now, demand::observed), {}, to->unreadable, {*from, *to}};
   result.unreadable.insert(from->unreadable.begin(), from->unreadable.end());
   std::erase_if(result.reasons,
                 [](const reason& each) { return each.code == codes::isolated; }); // Replaced by the details.
   findings client_findings(*from, now, result.reasons), server_findings(*to, now, result.reasons);
   const auto clients = running_pods(*from);
   if (clients.empty()) {
-    client_findings.add(codes::not_ready, "it has no running pod to connect from");
-    std::ranges::move(why(*from, now), std::back_inserter(result.reasons));
+    client_findings.add(client_findings.status(), codes::not_ready, "it has no running pod to connect from");
+    std::ranges::move(why(*from, now, demand::observed), std::back_inserter(result.reasons));
     return result;
   }
   const corev1::pod client = clients.front();
   const bool is_service = known_kind(to->object) == "Service";
   if (is_service && !uses_cluster_dns(client))
-    client_findings.add(codes::no_cluster_dns,
+    client_findings.add(client_findings.spec(), codes::no_cluster_dns,
                         "its dnsPolicy uses the node's resolver, which does not know Service names");
   const auto servers = running_pods(*to);
   const auto port = find_port(query, to->object, servers.empty() ? corev1::pod() : servers.front());
   if (!port) {
-    server_findings.add(is_service ? codes::service_port_not_found : codes::port_not_found, port.error().message());
+    server_findings.add(server_findings.spec(), is_service ? codes::service_port_not_found : codes::port_not_found,
+                        port.error().message());
     return result;
   }
   const auto source = read_side(query.from_namespace, notes, result),
@@ -110,7 +111,7 @@ tl::expected<connection_result, read_error> explain_connection(const connection_
     const auto examined = std::ranges::find(to->below, server.document(), &evidence::object);
     const auto refusal =
         examined == to->below.end() || query.protocol != "TCP" ? std::nullopt : listener_problem(*examined, *number);
-    if (refusal) server_findings.add(refusal->code, refusal->text);
+    if (refusal) server_findings.add(server_findings.sockets(*examined), refusal->code, refusal->text);
     const network_policy::connection attempt{
         client_peer, {server, network_policy::protocol_of(query.protocol), *number}, destination.labels};
     const auto path =
@@ -118,8 +119,9 @@ tl::expected<connection_result, read_error> explain_connection(const connection_
     const auto report = [&](findings& out, std::string_view code, network_policy::direction way, const side& end) {
       const auto names = policies_denying(attempt, way, end.policies);
       if (!names.empty())
-        out.add(code, fmt::format("the NetworkPolicy {} blocks connections from {}; {}", text::join(names, ", "), path,
-                                  policy_mismatch(attempt, way, end.policies)));
+        out.add(out.spec("the NetworkPolicies"), code,
+                fmt::format("the NetworkPolicy {} blocks connections from {}; {}", text::join(names, ", "), path,
+                            policy_mismatch(attempt, way, end.policies)));
       return names.empty();
     };
     const bool may_leave = report(client_findings, codes::egress_denied, network_policy::outbound, source);

@@ -136,7 +136,7 @@ void check_policies(findings& out, const dependency& needed, const evidence& ser
       message = fmt::format("{}the NetworkPolicy {} blocks connections to port {} of pod/{}; {}", prefix,
                             text::join(denying, ", "), *number, server.name(), mismatch);
     }
-  if (!message.empty()) out.add_detailed(code, detail, message);
+  if (!message.empty()) out.add_detailed(out.spec("the NetworkPolicies"), code, detail, message);
 }
 
 } // namespace
@@ -197,7 +197,8 @@ void check_dependencies(findings& out) {
     if (!service) continue;
     const auto prefix = fmt::format("{} names service/{}, but ", needed.source, needed.name);
     if (!uses_cluster_dns(pod))
-      out.add_detailed(codes::no_cluster_dns, detail, prefix + "the pod's dnsPolicy uses the node's resolver");
+      out.add_detailed(out.spec(), codes::no_cluster_dns, detail,
+                       prefix + "the pod's dnsPolicy uses the node's resolver");
     const auto spec = corev1::service(service->object).spec();
     if (needed.port != 0 && spec.cluster_ip() != "None")
       check_service_port(out, *service, {}, needed.port, detail, prefix);
@@ -206,11 +207,11 @@ void check_dependencies(findings& out) {
       if (const auto refusal = listener_problem(server, needed.port);
           refusal && needed.port != 0 && spec.cluster_ip() == "None" && api::is_pod_ready(server.object) &&
           std::ranges::all_of(spec.ports(), [](auto port) { return services::port_protocol(port) == "TCP"; }))
-        out.add_detailed(codes::headless_port, detail, prefix + refusal->text);
+        out.add_detailed(out.sockets(server), codes::headless_port, detail, prefix + refusal->text);
     const auto is_local = [&](corev1::pod server) { return server.spec().node_name() == pod.spec().node_name(); };
     if (spec.internal_traffic_policy() == "Local" && !spec.selector().empty() && !service->children.empty() &&
         std::ranges::none_of(service->children, is_local))
-      out.add_detailed(codes::no_local_endpoint, detail,
+      out.add_detailed(out.spec("the pods of the Service"), codes::no_local_endpoint, detail,
                        prefix + "its internalTrafficPolicy needs a pod on this pod's node");
     check_policies(out, needed, *service, detail, prefix);
   }

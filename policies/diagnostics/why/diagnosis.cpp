@@ -11,6 +11,7 @@
 #include "policies/diagnostics/why/log_rules.hpp"
 #include "policies/diagnostics/why/settings.hpp"
 #include "policies/diagnostics/why/statements.hpp"
+#include "policies/framework/health/problems/node_condition_failing.hpp"
 #include "policies/framework/outside_text.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
@@ -26,12 +27,17 @@ namespace json = api::json;
 
 constexpr std::size_t scan_logs_max = 20, shown_lines_max = 10, shown_line_bytes_max = 1000;
 
-health_report read_health(notebook& notes) {
+health_report read_health(notebook& notes, api::time_point now) {
   const auto* response = notes.query({node_query::topic::health});
-  if (response && *response) return attribute_problems(read_health_report(**response));
-  health_report unknown;
-  unknown.unchecked.emplace("the nodes", "");
-  return unknown;
+  health_report out;
+  if (response && *response)
+    out = attribute_problems(read_health_report(**response));
+  else
+    out.unchecked.emplace("the nodes", "");
+  out.read_at = now;
+  // The rules read the conditions themselves, because other kubelets and earlier releases do not report them.
+  std::erase_if(out.problems, [](const auto& each) { return each.reason == health::node_condition_failing.reason; });
+  return out;
 }
 
 /// Returns all sources that the checks lacked, and adds the nodes without a health report to `unreadable`.
@@ -109,13 +115,14 @@ std::string reason_text(std::string_view label, const reason_group& group, const
   auto out = fmt::format("{:7}{}: {}: {}\n", label, found.object, found.code, words.sentence);
   if (!words.context.empty()) out += fmt::format("Info:  {}\n", words.context);
   if (!group.others.empty()) out += fmt::format("Also:  {}\n", text::join(group.others, ", "));
+  out += fmt::format("Seen:  {}\n", observation_text(found.seen));
   auto log = sample.lines;
   log.erase(std::unique(log.begin(), log.end()), log.end());
   if (log.size() == 1 && found.text.find(fmt::format("\"{}\"", log.front())) != std::string::npos) log.clear();
   if (sample.is_truncated) log.emplace_back("(the log continues; see 'kubectl logs')");
   for (const auto& line : log)
     out += fmt::format("{:7}{}\n", &line == &log.front() ? "Log:" : "", line);
-  if (const auto fix = advice_for(found).fix; !fix.empty()) out += fmt::format("Fix:   {}\n", fix);
+  if (const auto fix = shown_fix(found); !fix.empty()) out += fmt::format("Fix:   {}\n", fix);
   return out;
 }
 
@@ -146,7 +153,6 @@ bool add_targeting_notes(diagnosis& out, const json::object& workload, notebook&
       if (!targets_workload(source, workload)) continue;
       for (auto& each : why(evidence_for(source, notes, gather_scope::objects), now)) {
         if (each.object != name_of(source) || is_notice(each) || each.code == codes::not_observed) continue;
-        each.fix = advice_for(each).fix;
         each.detail = harmless;
         out.reasons.push_back(std::move(each));
       }
@@ -169,7 +175,7 @@ tl::expected<diagnosis, read_error> diagnose_object(std::string_view object, con
   add_permission_reasons(out.reasons, *e, notes, now);
   refine_reasons(out.reasons, *e, notes);
   const bool has_notices = !out.reasons.empty();
-  auto report = read_health(notes);
+  auto report = read_health(notes, now);
   // The diagnosis of a node is complete without the reports of its neighbors.
   if (known_kind(e->object) == "Node" && report.checked > 0)
     std::erase_if(report.unchecked, [&](const auto& each) { return "node/" + each.first != out.object; });
@@ -181,11 +187,12 @@ tl::expected<diagnosis, read_error> diagnose_object(std::string_view object, con
   if (attach_log(out, notes)) return out;
   // A notice explains an object that is not settled, such as a Job that is still running.
   const bool is_explained = has_notices || settled(e->object);
-  const bool is_doubtful =
-      add_targeting_notes(out, e->object, notes, now) || std::ranges::any_of(out.reasons, casts_doubt);
-  out.healthy = !is_doubtful && out.scope.has_rules && is_explained && out.unreadable.empty();
+  const bool is_doubtful = add_targeting_notes(out, e->object, notes, now);
+  const bool is_changing = count_in_progress(out.reasons) > 0;
+  out.healthy = !is_doubtful && !is_changing && out.scope.has_rules && is_explained && out.unreadable.empty();
   const auto* result = !out.scope.has_rules ? "not checked"
                        : !is_explained      ? "not in its desired state, and no cause found"
+                       : is_changing        ? "in progress, and no failure observed"
                        : is_doubtful        ? "inconclusive; the notes may explain a failure"
                        : !out.healthy       ? "only partly checked, and no cause found"
                        : has_notices        ? "no failure found; check whether the notes describe what you intend"
@@ -200,7 +207,7 @@ tl::expected<diagnosis, read_error> diagnose_connection(const connection_query& 
   if (!found) return tl::make_unexpected(found.error());
   const auto& destination = found->ends.back();
   diagnosis out{name_of(destination.object), found->reasons, found->unreadable};
-  const auto report = read_health(notes);
+  const auto report = read_health(notes, now);
   for (const auto& end : found->ends)
     add_health_reasons(out.reasons, end, report);
   add_health_notices(out.reasons, destination, report);
@@ -219,7 +226,7 @@ tl::expected<diagnosis, read_error> diagnose_connection(const connection_query& 
 
 tl::expected<scan_diagnosis, read_error> diagnose_namespace(const std::string& ns, notebook& notes,
                                                             api::time_point now) {
-  const auto report = read_health(notes);
+  const auto report = read_health(notes, now);
   auto found = scan(ns, notes, now, report);
   if (!found) return tl::make_unexpected(found.error());
   scan_diagnosis out{ns, std::move(*found)};
@@ -232,6 +239,10 @@ tl::expected<scan_diagnosis, read_error> diagnose_namespace(const std::string& n
   for (auto& each : out.found.problems)
     if (each.cause.log && ++logs <= scan_logs_max) each.log = read_log(each.cause, notes);
   return out;
+}
+
+std::size_t count_in_progress(const std::vector<reason>& reasons) {
+  return static_cast<std::size_t>(std::ranges::count(reasons, codes::in_progress, &reason::code));
 }
 
 json::object document(const diagnosis& result) {
@@ -250,9 +261,9 @@ json::object document(const diagnosis& result) {
 
 json::object document(const scan_diagnosis& result) {
   const auto& found = result.found;
-  auto out = scope_document(result.scope, found.unreadable,
-                            found.problems.empty() && found.unreadable.empty() &&
-                                std::ranges::none_of(found.notices, casts_doubt));
+  auto out =
+      scope_document(result.scope, found.unreadable,
+                     found.problems.empty() && found.unreadable.empty() && count_in_progress(found.notices) == 0);
   json::array problems, notes;
   for (const auto& each : found.problems) {
     auto entry = cause_document(each.cause, each.log);
@@ -276,7 +287,9 @@ std::string diagnosis_text(const diagnosis& result) {
       const bool is_stated = words.context.empty() || (each.first->object == groups.front().first->object &&
                                                        groups.front().first->text.ends_with(words.context));
       const auto message = is_stated ? words.sentence : fmt::format("{}; {}", words.sentence, words.context);
-      rows.push_back({objects_text(each), kubectl::printable(each.first->code), terminal_text(message)});
+      rows.push_back({objects_text(each), kubectl::printable(each.first->code),
+                      terminal_text(fmt::format("{}{} [{}]", is_notice(*each.first) ? "Note: " : "", message,
+                                                observation_text(each.first->seen)))});
     }
     const auto table = groups.size() > 1 ? "\n" + rendered(rows) : std::string();
     return terminal_text(reason_text("Cause:", groups.front(), result.log) + table);
@@ -297,10 +310,9 @@ std::string diagnosis_text(const scan_diagnosis& result) {
   for (const auto& group : group_reasons(result.found.notices)) {
     const auto& each = *group.first;
     out += fmt::format("Note:  {}{}: {}: {}\n", prefix(each), objects_text(group), each.code, each.text);
-    if (casts_doubt(each)) out += fmt::format("Fix:   {}\n", advice_for(each).fix);
   }
-  if (result.found.problems.empty() && std::ranges::any_of(result.found.notices, casts_doubt))
-    out += "Inconclusive: the notes may explain a failure.\n";
+  if (const auto count = count_in_progress(result.found.notices))
+    out += fmt::format("Pods that are still starting or stopping: {}.\n", count);
   out += fmt::format("Problems found: {}. Objects examined in {}: {}.\n{}", problems.size(),
                      result.ns.empty() ? "the cluster" : "the namespace " + result.ns, result.found.examined,
                      scope_text(result.scope));

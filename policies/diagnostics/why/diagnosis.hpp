@@ -16,7 +16,7 @@ struct diagnosis {
   check_scope scope = {};
   log_sample log = {};      ///< The last lines of the container log that belongs to the root cause
   std::string summary = {}; ///< The result if there is no root cause
-  bool healthy = false;     ///< No problem was found, and nothing was unreadable.
+  bool healthy = false;     ///< There is no problem, and nothing is in progress or unreadable.
 };
 
 /// Of a namespace, or of the cluster if `ns` is empty.
@@ -32,6 +32,9 @@ struct scan_diagnosis {
                                                                       api::time_point now);
 [[nodiscard]] tl::expected<scan_diagnosis, read_error> diagnose_namespace(const std::string& ns, notebook& notes,
                                                                           api::time_point now);
+
+/// Counts the pods that are starting or stopping within the expected time.
+[[nodiscard]] std::size_t count_in_progress(const std::vector<reason>& reasons);
 
 /// The response of the API. `-o json` prints its "reasons" or "problems".
 [[nodiscard]] api::json::object document(const diagnosis& result);

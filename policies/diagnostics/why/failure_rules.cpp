@@ -4,6 +4,7 @@
 #include "policies/api/views/rbac_v1.hpp"
 #include "policies/diagnostics/why/advice.hpp"
 #include "policies/diagnostics/why/connection.hpp"
+#include "policies/diagnostics/why/expected_states.hpp"
 #include "policies/diagnostics/why/gather.hpp"
 #include "policies/diagnostics/why/settings.hpp"
 #include "policies/proxy/interface/verdict.hpp"
@@ -38,6 +39,14 @@ bool explains_pod(corev1::pod pod, const seen_failure& failure) {
       if (!each.ready() && end.exit_code() != 0) return end.exit_code() < first_exec_error || end.exit_code() == 255;
     }
   return failure.count > 1 && !api::is_pod_ready(pod);
+}
+
+observation failure_observation(const seen_failure& failure, api::time_point now) {
+  const auto* recorder = failure.kind == failure_kind::lookup    ? "DNS server"
+                         : failure.kind == failure_kind::request ? "API server"
+                                                                 : "firewall";
+  return {fmt::format("the {}'s record{}", recorder, failure.count > 1 ? fmt::format(", {} times", failure.count) : ""),
+          now - failure.age};
 }
 
 /// Explains one failure. Each rule returns nothing if the cause is gone.
@@ -141,10 +150,17 @@ observed_reason failure_explainer::missing_service(std::string_view name, std::s
   if (const auto* all = read("services", {}, fmt::format("metadata.name={}", name)))
     for (const corev1::service each : *all)
       if (others.size() < named_namespaces_max) others.push_back(each.ns());
+  const auto absence = fmt::format("the namespace {} has no Service {}", ns, name);
+  if (const auto* neighbors = others.empty() ? read("services", ns) : nullptr)
+    for (const corev1::service each : *neighbors)
+      if (is_misspelling(name, each.name()))
+        return {codes::lookup_failed, lookup_text(fmt::format("{}, but it has {}", absence, each.name())),
+                "Correct the name.", is_problem(2)};
+  // A ready pod may look for a Service that it can do without.
   if (others.empty())
-    return {codes::lookup_failed, lookup_text(fmt::format("the namespace {} has no Service {}", ns, name)),
+    return {codes::lookup_failed, lookup_text(absence),
             "Create the Service, or correct the name. For a Service in another namespace, use NAME.NAMESPACE.",
-            is_problem(2)};
+            is_pod_failing()};
   return {codes::service_in_other_namespace,
           lookup_text(
               fmt::format("the Service {} is in the namespace {}, not in {}", name, text::join(others, " and "), ns)),
@@ -157,7 +173,7 @@ observed_reason failure_explainer::unknown_name() const {
   return {codes::lookup_failed, lookup_text(fmt::format("{} ({})", cause, failure_.detail)),
           is_answer ? "Correct the name. A Service is called NAME.NAMESPACE."
                     : "Check the name, and that the node reaches the DNS servers in its /etc/resolv.conf.",
-          is_problem(3), false};
+          is_pod_failing(), false};
 }
 
 std::optional<observed_reason> failure_explainer::lookup() const {
@@ -284,8 +300,14 @@ json::object explain_failures(corev1::pod pod, const failure_history& history, n
     const auto* detail = !found->is_problem                              ? harmless
                          : found->is_specific && explains_pod(pod, each) ? details::connection
                                                                          : "";
-    by_text[found->text] = {
-        fmt::format("pod/{}", pod.name()), found->code, found->text, std::string(pod.ns()), {}, found->fix, detail};
+    by_text.insert_or_assign(found->text, reason{fmt::format("pod/{}", pod.name()),
+                                                 found->code,
+                                                 found->text,
+                                                 failure_observation(each, now),
+                                                 std::string(pod.ns()),
+                                                 {},
+                                                 found->fix,
+                                                 detail});
   }
   json::array reasons;
   for (const auto& entry : by_text)
@@ -312,10 +334,13 @@ void read_failures(evidence& pod, notebook& notes, bool is_alone) {
   pod.failures = explain_failures(view, unread_failure_history(cause), notes, {});
 }
 
-void add_failure_reasons(const evidence& pod, std::vector<reason>& all) {
+void add_failure_reasons(const evidence& pod, api::time_point now, std::vector<reason>& all) {
   for (const auto& entry : api::list_at(pod.failures, {"reasons"})) {
     const auto field = [&](std::string_view key) { return std::string(api::string_at(entry, {key})); };
-    reason found{field("object"), field("reason"), field("message"), field("namespace"), {},
+    // Earlier releases send no evidence.
+    observation seen{std::string(api::string_at(entry, {"evidence", "source"}, "the node's record of failures")),
+                     api::parse_time(api::string_at(entry, {"evidence", "time"})).value_or(now)};
+    reason found{field("object"), field("reason"), field("message"), std::move(seen), field("namespace"), {},
                  field("fix"),    field("detail")};
     if (std::ranges::find(all, found) == all.end()) all.push_back(std::move(found));
   }

@@ -14,7 +14,7 @@ inline constexpr std::string_view failures_path = "/troupe/v1/inspect/failures";
 
 /// Sets `pod.failures`. Unless `is_alone`, one query serves all pods of the namespace.
 void read_failures(evidence& pod, notebook& notes, bool is_alone);
-void add_failure_reasons(const evidence& pod, std::vector<reason>& all);
+void add_failure_reasons(const evidence& pod, api::time_point now, std::vector<reason>& all);
 
 /// Returns the "checked" and "notChecked" items of all pods in the evidence.
 [[nodiscard]] std::set<std::string> failure_checks_of(const evidence& e);

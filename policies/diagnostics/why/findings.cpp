@@ -26,24 +26,37 @@ template <class Predicate> corev1::event newest_warning(const evidence& e, Predi
 
 } // namespace
 
-void findings::add(std::string_view code, std::string text, std::optional<log_source> log) {
-  add_detailed(code, {}, std::move(text), std::move(log));
+void findings::add(observation seen, std::string_view code, std::string text, std::optional<log_source> log) {
+  add_detailed(std::move(seen), code, {}, std::move(text), std::move(log));
 }
 
-void findings::add_detailed(std::string_view code, std::string_view detail, std::string text,
+void findings::add_detailed(observation seen, std::string_view code, std::string_view detail, std::string text,
                             std::optional<log_source> log) {
+  append({name_of(subject.object),
+          std::string(code),
+          std::move(text),
+          std::move(seen),
+          std::string(api::object_view(subject.object).ns()),
+          std::move(log),
+          {},
+          std::string(detail)});
+}
+
+void findings::append(reason found) {
   ++count_;
-  reason found{name_of(subject.object), std::string(code),
-               std::move(text),         std::string(api::object_view(subject.object).ns()),
-               std::move(log),          {},
-               std::string(detail)};
   has_problem_ = has_problem_ || !is_notice(found);
   if (std::ranges::find(all_, found) == all_.end()) all_.push_back(std::move(found));
 }
 
+void findings::add(corev1::event event) {
+  add_detailed(event_observation(event), event.reason(), cause_of(event.reason(), event.message()),
+               std::string(event.message()));
+}
+
 void findings::add(metav1::condition condition, std::string_view prefix) {
   const auto fallback = fmt::format("the condition {} is {}", condition.type(), condition.status());
-  add_detailed(or_default(condition.reason(), condition.type()), cause_of(condition.reason(), condition.message()),
+  add_detailed(condition_observation(subject.object, condition, now), or_default(condition.reason(), condition.type()),
+               cause_of(condition.reason(), condition.message()),
                fmt::format("{}{}", prefix, or_default(condition.message(), fallback)));
 }
 
@@ -59,7 +72,19 @@ void findings::add_warning(std::span<const std::string_view> ignored) {
       subject, [&](corev1::event event) { return std::ranges::find(ignored, event.reason()) == ignored.end(); });
   if (is_retry(newest))
     if (const auto failure = newest_warning(subject, is_failure)) newest = failure;
-  if (newest) add_detailed(newest.reason(), cause_of(newest.reason(), newest.message()), std::string(newest.message()));
+  if (newest) add(newest);
+}
+
+observation findings::spec(std::string_view others) const {
+  auto out = current("spec");
+  if (!others.empty()) out.source.append(", and ").append(others);
+  return out;
+}
+
+observation findings::node_state() const {
+  if (subject.node.empty()) return {"the list of Nodes", now};
+  const auto ready = api::find_condition(conditions_of(subject.node), "Ready");
+  return ready ? condition_observation(subject.node, ready, now) : current_observation("status", subject.node, now);
 }
 
 std::string_view cause_of(std::string_view code, std::string_view message) {
@@ -93,11 +118,6 @@ api::time_point last_write(const api::json::object& object) {
   for (const auto entry : metav1::object_meta(api::find(object, {"metadata"})).managed_fields())
     latest = std::max(latest, entry.time().value_or(latest));
   return latest;
-}
-
-api::time_point last_seen(corev1::event event) noexcept {
-  return std::max({event.last_timestamp(), event.event_time(), event.series().last_observed_time()})
-      .value_or(api::time_point());
 }
 
 bool has_condition(const api::json::object& object, std::string_view type, std::string_view status) {

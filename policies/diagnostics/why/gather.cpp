@@ -53,6 +53,13 @@ json::object without_large_values(const json::object& source) {
   return out;
 }
 
+json::object ports_only(corev1::pod pod) {
+  json::array containers;
+  for (const auto each : pod.spec().containers())
+    containers.push_back(json::object{{"ports", each.ports().document()}});
+  return {{"containers", std::move(containers)}};
+}
+
 /// Sorts current problems first, then pods that have restarted, then failed pods, then the rest.
 int urgency(const json::object& object) {
   const bool is_pod = known_kind(object) == "Pod";
@@ -310,11 +317,24 @@ struct reader {
     if (!name.empty()) e.node = object("nodes", {}, name).value_or(json::object());
   }
 
+  /// Returns a cordoned node that runs a pod of the budget, or an empty object.
+  json::object cordoned_node_of(const json::object& budget, const std::string& ns) const {
+    const auto selector = api::label_selector::from_document(api::object_at(budget, {"spec", "selector"}));
+    if (!selector || api::int_at(budget, {"status", "disruptionsAllowed"}) > 0) return {};
+    for (const corev1::pod pod : hints({find_type("pods"), ns, {}, {}, {}}))
+      if (api::is_active(pod) && !pod.spec().node_name().empty() && selector->matches(pod.labels()))
+        for (const auto& node : hints({find_type("nodes"), {}, std::string(pod.spec().node_name()), {}, {}}))
+          if (corev1::node(node).spec().unschedulable()) return node;
+    return {};
+  }
+
   void read_neighbors(evidence& e, const std::string& ns) {
     const auto kind = known_kind(e.object);
     const bool selects = kind == "Service" && !corev1::service(e.object).spec().selector().empty();
     if (selects) e.policies = list({find_type("networkpolicies"), ns, {}, {}, {}});
     if (kind == "PodDisruptionBudget") e.siblings = list({find_type(kind), ns, {}, {}, {}});
+    if (kind == "PodDisruptionBudget") e.node = cordoned_node_of(e.object, ns);
+    const bool has_no_pods = selects && e.children.empty();
     const auto is_exclusive = [](corev1::persistent_volume_claim claim) {
       return claim.spec().access_modes().contains("ReadWriteOncePod");
     };
@@ -326,8 +346,11 @@ struct reader {
       e.pods.push_back({{"metadata", json::object{{"name", name}, {"labels", labels.document()}}}});
     };
     if (kind == "NetworkPolicy" || e.siblings.size() > 1 || (selects && (e.children.empty() || !e.policies.empty())))
-      for (const corev1::pod pod : list({find_type("pods"), ns, {}, {}, {}}))
+      for (const corev1::pod pod : list({find_type("pods"), ns, {}, {}, {}})) {
         add(pod.name(), pod.labels());
+        if (has_no_pods) e.pods.back()["spec"] = ports_only(pod);
+      }
+    if (has_no_pods) e.siblings = list({find_type(kind), ns, {}, {}, {}});
     // A NetworkPolicy may admit only the pods of a CronJob that is between two runs.
     if (!e.policies.empty() && !e.children.empty())
       for (const batchv1::cron_job each : hints({find_type("cronjobs.batch"), ns, {}, {}, {}}))

@@ -35,7 +35,7 @@ bool is_about_any(const health::listed_problem& found, const evidence& e) {
 }
 
 /// Attributes the problem to its object, or else to its node or the cluster.
-reason standalone_reason(const health::listed_problem& found, bool is_problem) {
+reason standalone_reason(const health::listed_problem& found, const health_report& report, bool is_problem) {
   const auto ns = namespace_of_problem(found);
   const auto host = found.node.empty() ? std::string("cluster") : "node/" + found.node;
   const auto object = ns.empty() ? host : text::replace_all(found.subject, "/" + ns + "/", "/");
@@ -43,6 +43,7 @@ reason standalone_reason(const health::listed_problem& found, bool is_problem) {
   return {object,
           found.reason,
           found.ongoing ? message : "past incident: " + message,
+          health_observation(found, report),
           ns,
           {},
           found.fix,
@@ -71,8 +72,13 @@ void add_own_health_reasons(std::vector<reason>& reasons, const evidence& e, con
     const bool is_listed =
         std::ranges::any_of(reasons, [&](const reason& r) { return r.code == each.reason && r.text == message; });
     if (!is_listed)
-      reasons.push_back(
-          {name_of(e.object), each.reason, message, std::string(api::object_view(e.object).ns()), {}, each.fix});
+      reasons.push_back({name_of(e.object),
+                         each.reason,
+                         message,
+                         health_observation(each, report),
+                         std::string(api::object_view(e.object).ns()),
+                         {},
+                         each.fix});
   }
   for (const auto& dependent : e.below)
     add_own_health_reasons(reasons, dependent, report);
@@ -94,7 +100,7 @@ void add_health_notices(std::vector<reason>& reasons, const evidence& e, const h
     const auto ns = namespace_of_problem(each);
     if (!each.ongoing || (!ns.empty() && ns != api::object_view(e.object).ns()) || is_about_any(each, e)) continue;
     if (std::ranges::any_of(reasons, [&](const reason& known) { return states_stall(known, each); })) continue;
-    auto found = standalone_reason(each, is_fault(each) && ns.empty());
+    auto found = standalone_reason(each, report, is_fault(each) && ns.empty());
     if (found.detail.empty()) found.detail = details::cluster_wide;
     if (is_fault(each) && is_unexplained) found.detail.clear();
     reasons.push_back(std::move(found));
@@ -106,7 +112,7 @@ void add_health_problems(scan_result& result, const std::string& ns, const healt
     const auto own_ns = namespace_of_problem(each);
     if (!ns.empty() && own_ns != ns && (!own_ns.empty() || !each.ongoing)) continue;
     const bool is_problem = each.ongoing && (ns.empty() || own_ns == ns || !each.warning || is_fault(each));
-    const auto found = standalone_reason(each, is_problem);
+    const auto found = standalone_reason(each, report, is_problem);
     bool explains_pod = false;
     for (auto& known : result.problems)
       if (auto& cause = known.cause; is_problem && is_fault(each) && cause.ns == own_ns &&

@@ -453,7 +453,7 @@ optional_log_cause failing_service(const log_context& at, std::string_view confi
     if (std::ranges::any_of(client.below.front().children, is_own) && !api::is_pod_ready(at.pod)) continue;
     client.dependencies.push_back({"its address", std::string(service.ns()), std::string(service.name()),
                                    logged.value_or(0) != 0 ? logged.value_or(0) : configured.value_or(0)});
-    auto reasons = why(client.below.front(), at.now);
+    auto reasons = why(client.below.front(), at.now, demand::observed);
     findings out(client, at.now, reasons);
     check_dependencies(out);
     const auto mixed = std::ranges::find(reasons, codes::several_workloads, &reason::code);

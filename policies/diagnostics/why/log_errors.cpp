@@ -59,8 +59,8 @@ std::optional<log_error_kind> classify_line(std::string_view line) {
   return std::nullopt;
 }
 
-logged_error error_of_line(log_error_kind kind, std::string_view line) {
-  return {kind, text::valid_utf8(std::string(text::first_bytes(line, error_line_bytes_max)))};
+logged_error error_of_line(log_error_kind kind, logged_line line) {
+  return {kind, text::valid_utf8(std::string(text::first_bytes(line.content, error_line_bytes_max))), line.time};
 }
 
 } // namespace
@@ -114,7 +114,7 @@ std::vector<logged_error> ongoing_errors(const std::vector<logged_line>& lines, 
     // The end of a busy log covers less time than a burst.
     const bool lasts = seen.last - seen.first >= burst || seen.count >= log_lines_max / 4;
     if (seen.count >= error_repeats_min && lasts && now - seen.last <= 2 * seen.longest_pause + slack)
-      out.push_back(error_of_line(kind, seen.line));
+      out.push_back(error_of_line(kind, {seen.last, seen.line}));
   }
   return out;
 }
@@ -122,8 +122,8 @@ std::vector<logged_error> ongoing_errors(const std::vector<logged_line>& lines, 
 std::vector<logged_error> final_errors(const std::vector<logged_line>& lines) {
   std::vector<logged_error> out;
   for (std::size_t back = 1; back <= std::min(lines.size(), final_lines_max); ++back) {
-    const auto line = lines[lines.size() - back].content;
-    if (const auto kind = classify_line(line)) out.push_back(error_of_line(*kind, line));
+    const auto line = lines[lines.size() - back];
+    if (const auto kind = classify_line(line.content)) out.push_back(error_of_line(*kind, line));
   }
   return out;
 }

@@ -27,6 +27,7 @@ struct logged_line {
 struct logged_error {
   log_error_kind kind;
   std::string line;
+  std::optional<api::time_point> time = {};
 };
 
 /// Splits a log that was read with timestamps, and omits empty lines.

@@ -20,6 +20,11 @@ bool is_reason_of(const reason& found, corev1::pod pod) {
   return found.ns == pod.ns() && found.object == name_of(pod.document());
 }
 
+/// Whether a note describes a setting that often causes errors, so that a logged error confirms it.
+bool is_confirmed_by_errors(const reason& note) {
+  return note.code == codes::config_changed || note.code == codes::trailing_newline;
+}
+
 optional_log_cause explain_logged_error(const log_context& at, const std::vector<reason>& reasons) {
   for (const auto rule :
        {explain_by_node_layout, explain_by_token, explain_by_files, explain_by_process, explain_by_variables})
@@ -27,7 +32,7 @@ optional_log_cause explain_logged_error(const log_context& at, const std::vector
   auto found = explain_by_network(at);
   if (found && found->code != codes::repeated_errors) return found;
   for (const auto& each : reasons)
-    if (is_reason_of(each, at.pod) && !each.log && casts_doubt(each))
+    if (is_reason_of(each, at.pod) && !each.log && is_confirmed_by_errors(each))
       return log_cause{each.code, each.text, advice_for(each).fix};
   return found;
 }
@@ -79,6 +84,7 @@ void log_examiner::examine_container(const evidence& pod, corev1::container cont
                  fmt::format(R"(container {} {} "{}"{}{})", container.name(),
                              has_crashed ? "exited after logging" : "keeps logging", error.line,
                              cause.text.empty() ? "" : "; ", cause.text),
+                 {fmt::format("the log of container {}", container.name()), error.time.value_or(now_)},
                  std::string(view.ns()),
                  source,
                  cause.fix,
@@ -96,8 +102,12 @@ void log_examiner::examine_container(const evidence& pod, corev1::container cont
       return !each.is_certain || std::ranges::count(terms, each.name) > 0;
     });
   };
-  const bool is_suspect = has_crashed || !api::is_pod_ready(view) || std::ranges::any_of(errors, involves_dependency) ||
-                          !api::list_at(pod.failures, {"reasons"}).empty();
+  const auto is_problem = [](const api::json::value& failure) { return !api::bool_at(failure, {"notice"}); };
+  const bool is_starting = std::ranges::any_of(
+      reasons, [&](const reason& each) { return is_reason_of(each, view) && each.code == codes::in_progress; });
+  const bool is_suspect = has_crashed || (!api::is_pod_ready(view) && !is_starting) ||
+                          std::ranges::any_of(errors, involves_dependency) ||
+                          std::ranges::any_of(api::list_at(pod.failures, {"reasons"}), is_problem);
   for (const auto& error : errors) {
     const auto cause = explain_logged_error({pod, view, container, error, notes_, now_}, reasons);
     if (!cause) continue;
@@ -145,11 +155,6 @@ void add_log_checks(check_scope& scope, const std::set<std::string>& checks) {
       is_complete = false;
     }
   if (is_complete) scope.checked.append(", ").append(logs_read);
-}
-
-bool casts_doubt(const reason& notice) {
-  return notice.code == codes::config_changed || notice.code == codes::trailing_newline ||
-         notice.code == codes::repeated_errors;
 }
 
 } // namespace troupe::policies::inspection

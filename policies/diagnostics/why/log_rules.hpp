@@ -26,7 +26,4 @@ private:
 
 void add_log_checks(check_scope& scope, const std::set<std::string>& checks);
 
-/// Whether a notice is so often behind a failure that the result must not be called healthy.
-[[nodiscard]] bool casts_doubt(const reason& notice);
-
 } // namespace troupe::policies::inspection

@@ -157,7 +157,7 @@ std::optional<bool> notebook::runs(const std::string& label) {
   return out;
 }
 
-std::optional<reason> notebook::outage(const json::object& object) {
+std::optional<conclusion> notebook::outage(const json::object& object) {
   const auto awaited = awaited_component(object);
   if (!awaited) return std::nullopt;
   if (!actors_requested_) gaps_.actors = true;

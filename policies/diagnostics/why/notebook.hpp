@@ -88,7 +88,7 @@ public:
   /// may run controllers did not respond.
   [[nodiscard]] std::optional<bool> runs(const std::string& label);
   /// Explains why no node runs the component that the object waits for.
-  [[nodiscard]] std::optional<reason> outage(const api::json::object& object);
+  [[nodiscard]] std::optional<conclusion> outage(const api::json::object& object);
 
 private:
   void index(const reading& list, const std::vector<api::json::object>& items);

@@ -101,19 +101,19 @@ void check_kill(findings& out, corev1::container_state_terminated run, const log
     const auto kill = newest_event(out.subject, log.container, codes::killing, probe);
     if (!kill || last_seen(kill) < started) continue;
     const auto failure = newest_event(out.subject, log.container, codes::unhealthy, probe);
-    out.add_detailed(codes::killed_by_probe, probe,
+    out.add_detailed(event_observation(kill), codes::killed_by_probe, probe,
                      fmt::format("container {}: {}", log.container, (failure ? failure : kill).message()), log);
   }
   if (const auto hook = newest_event(out.subject, log.container, codes::failed_post_start_hook, {});
       hook && last_seen(hook) >= started)
-    out.add_detailed(hook.reason(), details::killed_container,
+    out.add_detailed(event_observation(hook), hook.reason(), details::killed_container,
                      fmt::format("container {}: {}", log.container, hook.message()), log);
 }
 
 void report_exit(findings& out, std::string_view code, const std::string& state, corev1::container_state_terminated run,
                  const log_source& log) {
   const auto cause = explain_exit(out.subject.object, log.container, run);
-  out.add_detailed(code, cause.detail,
+  out.add_detailed({out.status().source, run.finished_at().value_or(out.now)}, code, cause.detail,
                    fmt::format("container {}{} exited with {}{}", log.container, state, ending(run), cause.setting),
                    log);
   check_kill(out, run, log);
@@ -140,7 +140,8 @@ void check_restarts(findings& out, corev1::container_status status) {
   // One restart is what a reboot of the node leaves behind.
   if (!recovered && !recycles && (status.restart_count() > 1 || last.reason() == "OOMKilled"))
     return report_exit(out, codes::restarting, state, last, log);
-  out.add(codes::restarted, fmt::format("container {}{} exited with {}", log.container, state, ending(last)));
+  out.add(out.status(), codes::restarted,
+          fmt::format("container {}{} exited with {}", log.container, state, ending(last)));
   if (!recovered) check_kill(out, last, log);
 }
 
@@ -154,7 +155,7 @@ bool check_container(findings& out, corev1::container_status status) {
   if (last && (waiting.reason() == "CrashLoopBackOff" || waiting.reason() == "RunContainerError")) {
     report_exit(out, waiting.reason(), ": waiting to restart; it", last, {name, true});
   } else if (!waiting.reason().empty()) {
-    out.add_detailed(waiting.reason(), cause_of(waiting.reason(), waiting.message()),
+    out.add_detailed(out.status(), waiting.reason(), cause_of(waiting.reason(), waiting.message()),
                      fmt::format("container {}: {}", name, or_default(waiting.message(), "waiting to start")));
   } else if (current && (current.exit_code() != 0 || must_run)) {
     report_exit(out, or_default(current.reason(), "Error"), "", current, {name});
@@ -174,44 +175,24 @@ void check_device_health(findings& out) {
         for (const auto device : allocated.resources())
           if (device.health() == "Unhealthy")
             out.add(
-                codes::device_unhealthy,
+                out.status(), codes::device_unhealthy,
                 fmt::format("its device {} ({}) is unhealthy: {}", device.resource_id(), allocated.name(),
                             or_default(api::string_at(device.document(), {"message"}), "the driver gives no reason")));
     }
 }
 
-void check_probe_ports(findings& out) {
-  for (const auto container : corev1::pod(out.subject.object).spec().containers())
-    for (const auto probe : {container.startup_probe(), container.readiness_probe()}) {
-      if (!probe.http_get().host().empty() || !probe.tcp_socket().host().empty()) continue;
-      const auto port = probe.http_get() ? probe.http_get().port() : probe.tcp_socket().port();
-      const auto named = container.ports().find_if([&](auto each) { return each.name() == port.string(); });
-      const std::int64_t number = port.is_string() ? named.container_port_() : port.number();
-      if (const auto refusal = listener_problem(out.subject, number); refusal && number != 0)
-        out.add(codes::probe_port_closed,
-                fmt::format("a probe of container {} fails, because {}", container.name(), refusal->text),
-                log_source{std::string(container.name())});
-    }
-}
-
-/// The status does not show a running hook, so this rule excludes the other reasons for a long wait.
+/// The kubelet reports a container as running only after its hook has returned.
 void check_post_start(findings& out) {
   const corev1::pod pod = out.subject.object;
-  const auto is_warning = [](corev1::event event) {
-    return event.type() == "Warning" && event.reason() != "FailedScheduling";
-  };
-  if (out.now - pod.status().start_time().value_or(out.now) < std::chrono::seconds(30) ||
-      std::ranges::any_of(out.subject.events, is_warning) || has_condition(out.subject.object, "Initialized", "False"))
-    return;
   for (const auto container : pod.spec().containers()) {
     const auto name = container.name();
-    if (newest_event(out.subject, name, "Pulling", {}) && !newest_event(out.subject, name, "Pulled", {})) return;
     const auto status = pod.status().container_statuses().find_if([&](auto each) { return each.name() == name; });
     const auto state = status.state().waiting().reason();
-    if (container.lifecycle().post_start() && (state == codes::container_creating || state == "PodInitializing"))
-      return out.add(
-          codes::post_start_hook_running,
-          fmt::format("container {} is still starting, probably because its postStart hook has not returned", name));
+    const auto started = newest_event(out.subject, name, "Started", {});
+    if (container.lifecycle().post_start() && (state == codes::container_creating || state == "PodInitializing") &&
+        started && out.now - last_seen(started) >= std::chrono::seconds(30))
+      return out.add(event_observation(started), codes::post_start_hook_running,
+                     fmt::format("container {} has started, but its postStart hook has not returned", name));
   }
 }
 
@@ -226,7 +207,7 @@ bool check_lingering(findings& out) {
   if (pod.spec().restart_policy() == "Always" || !finished || !running) return false;
   const bool listens = out.subject.listeners && !out.subject.listeners.value().empty();
   const bool has_sidecar = listens || has_phrase(running.name(), "proxy|sidecar|helper|agent|envoy|fluent|shipper");
-  out.add_detailed(codes::container_still_running, has_sidecar ? "" : harmless,
+  out.add_detailed(out.status(), codes::container_still_running, has_sidecar ? "" : harmless,
                    fmt::format("container {} has completed, but {} is still running", finished.name(), running.name()));
   return std::ranges::all_of(statuses, [&](auto each) { return each.ready() || is_completed(each); });
 }
@@ -240,7 +221,17 @@ void check_certificate_refresh(findings& out) {
                                           code == codes::certificate_refreshed)
       if (last_seen(event) >= last_seen(newest)) newest = event;
   if (newest.type() == "Warning" && out.now - last_seen(newest) < std::chrono::minutes(15))
-    out.add_detailed(newest.reason(), causes::pod_certificate.id, std::string(newest.message()));
+    out.add_detailed(event_observation(newest), newest.reason(), causes::pod_certificate.id,
+                     std::string(newest.message()));
+}
+
+/// The pod's own status does not show that it is cut off.
+void check_pod_network(findings& out) {
+  const auto& node = out.subject.node;
+  const auto degraded = api::find_condition(conditions_of(node), "PodNetworkDegraded");
+  const corev1::pod pod = out.subject.object;
+  if (degraded.status() == "True" && !pod.spec().host_network() && api::is_active(pod) && api::is_node_ready(node))
+    out.append(node_condition_reason(node, degraded, out.now));
 }
 
 void check_scheduling(findings& out) {
@@ -251,18 +242,19 @@ void check_scheduling(findings& out) {
       if (claim.spec().access_modes().contains("ReadWriteOncePod") && other.spec().volumes().find_if([&](auto each) {
             return each.persistent_volume_claim().claim_name() == claim.name();
           }))
-        out.add(codes::claim_in_use,
+        out.add(out.current("claims"), codes::claim_in_use,
                 fmt::format("its PVC {} is ReadWriteOncePod, and pod/{} uses it", claim.name(), other.name()));
   bool waits_for_claim = false;
   for (const auto& entry : dra::claims_of(pod)) {
     if (!entry.claim.empty()) continue;
-    out.add(codes::claim_not_created, fmt::format("its ResourceClaim {} has not been created from the template {}",
-                                                  entry.name, entry.from_template));
+    out.add(
+        out.status(), codes::claim_not_created,
+        fmt::format("its ResourceClaim {} has not been created from the template {}", entry.name, entry.from_template));
     waits_for_claim = true;
   }
   for (const resourcev1::resource_claim claim : out.subject.children)
     if (const auto pending = dra::pending_binding_condition(claim); !pending.empty()) {
-      out.add(codes::binding_conditions_pending,
+      out.add(out.current("claims"), codes::binding_conditions_pending,
               fmt::format("the DRA driver has not reported {} for its ResourceClaim {}", pending, claim.name()));
       waits_for_claim = true;
     }
@@ -270,7 +262,8 @@ void check_scheduling(findings& out) {
   if (waits_for_claim)
     out.add_warning();
   else if (!attempted)
-    out.add_detailed(codes::not_scheduled, scheduler == "default-scheduler" ? details::default_scheduler : "",
+    out.add_detailed(out.status(), codes::not_scheduled,
+                     scheduler == "default-scheduler" ? details::default_scheduler : "",
                      fmt::format("its scheduler, {}, has not processed it yet", scheduler));
 }
 
@@ -285,11 +278,12 @@ void check_pod(findings& out) {
   if (node.empty() && !ready) return check_scheduling(out);
   if (!node.empty() && !out.subject.unreadable.contains("nodes")) {
     if (out.subject.node.empty())
-      out.add(codes::node_gone, fmt::format("the node {} does not exist", node));
+      out.add(out.node_state(), codes::node_gone, fmt::format("the node {} does not exist", node));
     else if (!api::is_node_ready(out.subject.node))
-      out.add(codes::node_not_ready, fmt::format("the node {} is not ready", node));
+      out.add(out.node_state(), codes::node_not_ready, fmt::format("the node {} is not ready", node));
   }
   check_node_faults(out, out.subject.node);
+  check_pod_network(out);
   check_runtime_socket(out);
   bool explained = false;
   for (const auto list : {status.init_container_statuses(), status.container_statuses()})
@@ -300,16 +294,18 @@ void check_pod(findings& out) {
   check_certificate_refresh(out);
   check_dependencies(out);
   if (const auto resize = api::find_condition(status.conditions(), "PodResizePending"); resize.status() == "True")
-    out.add(codes::resize_pending, fmt::format("its resize is {}: {}", text::lower(resize.reason()), resize.message()));
+    out.add(out.status(), codes::resize_pending,
+            fmt::format("its resize is {}: {}", text::lower(resize.reason()), resize.message()));
   if (ready || (status.phase() != "Failed" && check_lingering(out))) return;
   if (status.phase() == "Failed" && (!explained || !status.reason().empty()))
-    out.add(or_default(status.reason(), codes::failed), std::string(status.message()));
+    out.add(out.status(), or_default(status.reason(), codes::failed), std::string(status.message()));
   if (!explained && !out.add_condition("Initialized", "False")) out.add_condition("ContainersReady", "False");
   if (api::is_condition_true(status.conditions(), "ContainersReady")) out.add_condition("Ready", "False");
   for (const auto container : status.init_container_statuses())
     if (container.state().running() && !container.ready() &&
         !api::is_condition_true(status.conditions(), "Initialized"))
-      out.add(codes::init_container_running, fmt::format("init container {} has not finished", container.name()),
+      out.add(out.status(), codes::init_container_running,
+              fmt::format("init container {} has not finished", container.name()),
               log_source{std::string(container.name())});
   check_post_start(out);
   for (const corev1::event event : out.subject.events)
@@ -317,7 +313,7 @@ void check_pod(findings& out) {
          event.reason() == codes::failed_to_retrieve_image_pull_token) &&
         (status.init_container_statuses().find_if(waits_for_image) ||
          status.container_statuses().find_if(waits_for_image)))
-      out.add(event.reason(), std::string(event.message()));
+      out.add(event);
   std::vector<std::string_view> outdated{"FailedScheduling", codes::failed_to_retrieve_image_pull_secret,
                                          codes::failed_to_retrieve_image_pull_token, codes::certificate_expired,
                                          codes::certificate_overdue_for_refresh};
@@ -325,7 +321,6 @@ void check_pod(findings& out) {
   // These failures are over once a container runs.
   if (status.phase() == "Running") outdated.insert(outdated.end(), {codes::failed_mount, "FailedCreatePodSandBox"});
   out.add_warning(outdated);
-  if (!explained && status.phase() == "Running") check_probe_ports(out);
 }
 
 } // namespace troupe::policies::inspection

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/diagnostics/why/findings.hpp"
+#include "policies/framework/health/conditions.hpp"
 #include <map>
 
 namespace troupe::policies::inspection {
@@ -67,7 +68,7 @@ void check_route(findings& out);
 void check_gateway(findings& out);
 void check_network_policy(findings& out);
 /// Returns the reason why the pod accepts no connection on the TCP port, if its listeners are known.
-[[nodiscard]] std::optional<reason> listener_problem(const evidence& pod, std::int64_t port);
+[[nodiscard]] std::optional<conclusion> listener_problem(const evidence& pod, std::int64_t port);
 /// Checks that the Service has the port, which is given by name or else by number, and that its pods listen on it.
 void check_service_port(findings& out, const evidence& service, std::string_view name, std::int64_t number,
                         std::string_view detail = {}, std::string_view prefix = {});
@@ -84,6 +85,8 @@ void check_role(findings& out);
 void check_quota(findings& out);
 void check_node(findings& out);
 void check_node_faults(findings& out, const api::json::object& node);
+[[nodiscard]] reason node_condition_reason(const api::json::object& node, metav1::condition condition,
+                                           api::time_point now);
 [[nodiscard]] bool is_node_healthy(const api::json::object& node);
 
 // common_rules.cpp
@@ -91,7 +94,8 @@ void check_deletion(findings& out);
 void check_references(findings& out);
 /// For kinds without rules of their own. It relies on the conventions that most operators follow.
 void check_status(findings& out);
-[[nodiscard]] bool reports_failure(metav1::condition condition);
+/// Adds every bad condition, including those that the rules of the kind do not know.
+void check_other_conditions(findings& out);
 [[nodiscard]] bool has_failed_phase(const api::json::object& object);
 
 } // namespace troupe::policies::inspection

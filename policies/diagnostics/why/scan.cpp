@@ -48,16 +48,6 @@ std::set<std::string_view> uids_of_owners(const std::vector<const json::object*>
   return out;
 }
 
-/// If a pod or an Ingress needs an internal Service whose workload is stopped, its own diagnosis reports that.
-void excuse_idle_service(const json::object& object, std::vector<reason>& reasons) {
-  const auto type = corev1::service(object).spec().type();
-  const auto* cause = root_cause(reasons);
-  if (known_kind(object) != "Service" || type != "ClusterIP" || !cause || cause->code != codes::scaled_to_zero) return;
-  std::erase_if(reasons, [](const reason& each) { return each.code == codes::no_endpoints; });
-  for (auto& each : reasons)
-    each.detail = harmless;
-}
-
 } // namespace
 
 tl::expected<scan_result, read_error> scan(const std::string& ns, notebook& notes, api::time_point now,
@@ -106,7 +96,6 @@ tl::expected<scan_result, read_error> scan(const std::string& ns, notebook& note
     logs.examine(e, reasons);
     add_permission_reasons(reasons, e, notes, now);
     refine_reasons(reasons, e, notes);
-    excuse_idle_service(*object, reasons);
     add_stall_reasons(reasons, e, report);
     for (auto& each : reasons) {
       // If one of these blocks a workload, the diagnosis of that workload reports it.

@@ -96,7 +96,7 @@ void add_object_settings(const setting_context& at) {
       at.add(name_of(policy) + " allows only", quote_fields(spec_view(policy), {"ingress"}));
 }
 
-/// Whether the reason is about an address that a ready pod would have left a record of, had it tried to use it.
+/// Whether the reason is about an address that a ready pod does not use, or can do without.
 bool is_unused_address(const reason& found, const evidence& pod, const std::vector<reason>& reasons) {
   const corev1::pod view = pod.object;
   const bool is_blocked = found.detail == details::connection &&
@@ -105,8 +105,8 @@ bool is_unused_address(const reason& found, const evidence& pod, const std::vect
          api::string_list(api::member(pod.failures, "checked")).contains(is_blocked ? drops_check : lookups_check) &&
          std::ranges::none_of(reasons, [&](const reason& each) {
            return each.object == found.object && each.ns == found.ns &&
-                  (each.log || each.code == codes::lookup_failed || each.code == codes::connection_dropped ||
-                   each.code == codes::restarted);
+                  (each.log || (each.code == codes::lookup_failed && !is_notice(each)) ||
+                   each.code == codes::connection_dropped || each.code == codes::restarted);
          });
 }
 
@@ -117,7 +117,7 @@ void excuse_idle_budget(const setting_context& at) {
     for (const appsv1::deployment each : at.list(type))
       if (selector && each.spec().replicas() == 0 && selector->matches(each.spec().template_().labels())) {
         at.found.detail = harmless;
-        at.found.fix = fmt::format("The budget applies when you scale up {}.", name_of(each.document()));
+        at.add(name_of(each.document()), "is scaled to 0 replicas");
       }
 }
 
@@ -137,7 +137,6 @@ void refine_cluster_dns(const setting_context& at) {
   }
   at.found.detail = harmless;
   at.found.text = "it needs no endpoints, because each node serves DNS itself or is simulated";
-  at.found.fix = "No action is needed.";
 }
 
 /// A rolling update that keeps the old pod cannot free the port, node or capacity that the new pod needs.
@@ -201,9 +200,8 @@ void refine_reasons(std::vector<reason>& reasons, const evidence& e, notebook& n
       if (!is_notice(each) || each.code == codes::no_nodes || each.code == codes::wait_for_first_consumer)
         add_object_settings(at);
     } else if (is_unused_address(each, e, reasons)) {
-      each.fix = advice_for(each).fix;
       each.detail = harmless;
-      at.add("the pod is ready, and", "no recent attempt to use the address is recorded");
+      at.add("the pod is ready, and", "shows no sign that it needs the address");
     } else {
       add_pod_settings(at);
     }

@@ -206,6 +206,11 @@ bool is_stall(const health::listed_problem& found) {
          found.reason == health::actor_slow.reason;
 }
 
+observation health_observation(const health::listed_problem& found, const health_report& report) {
+  return {fmt::format("{}{}", health_report_source, found.node.empty() ? "the cluster" : found.node),
+          report.read_at - found.age};
+}
+
 bool states_stall(const reason& known, const health::listed_problem& found) {
   return is_stall(found) && known.code == found.reason && known.text.starts_with(found.cause);
 }
@@ -217,7 +222,7 @@ void add_stall_reasons(std::vector<reason>& reasons, const evidence& e, const he
     stall_search search(each, reasons);
     search.visit(e);
     if (!search.waiting) continue;
-    reason found{"actor/" + each.subject, each.reason, each.cause, {}, {}, each.fix};
+    reason found{"actor/" + each.subject, each.reason, each.cause, health_observation(each, report), {}, {}, each.fix};
     if (each.subject == noted_name(*search.waiting)) {
       found.object = name_of(*search.waiting);
       found.ns = api::object_view(*search.waiting).ns();

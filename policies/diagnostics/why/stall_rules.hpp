@@ -12,4 +12,6 @@ namespace troupe::policies::inspection {
 /// Adds each such actor that an object of the evidence needs. It outranks only the reasons that it can have caused.
 void add_stall_reasons(std::vector<reason>& reasons, const evidence& e, const health_report& report);
 
+[[nodiscard]] observation health_observation(const health::listed_problem& found, const health_report& report);
+
 } // namespace troupe::policies::inspection

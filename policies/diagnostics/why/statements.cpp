@@ -103,10 +103,8 @@ bool is_paraphrase(const reason& found, const reason& known) {
     auto name = text_after(found.text, "container ");
     return has_phrase(known.text, fmt::format("container {} is throttled", text::take_until(name, ' ')));
   }
-  if (known.code == codes::cpu_throttled && !is_notice(known))
-    return found.code == codes::probe_port_closed || (!found.text.empty() && known.text.ends_with(own_message(found)));
-  return found.code == codes::probe_port_closed && has_phrase(known.text, "connection refused") &&
-         is_code_in(known.code, {codes::unhealthy, codes::killed_by_probe});
+  return known.code == codes::cpu_throttled && !is_notice(known) && !found.text.empty() &&
+         known.text.ends_with(own_message(found));
 }
 
 struct ranked_reason {

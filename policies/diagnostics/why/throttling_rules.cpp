@@ -39,7 +39,7 @@ void check_throttling(const evidence& e, corev1::container container, api::time_
   reason found{name_of(e.object), codes::cpu_throttled,
                fmt::format("the CPU limit of {} throttles container {} in {}% of recent scheduling periods", limit,
                            container.name(), percent),
-               std::string(pod.ns())};
+               current_observation("cgroup counters", e.object, now), std::string(pod.ns())};
   const auto probe = std::ranges::find_if(all, [&](const reason& each) {
     return each.object == found.object && each.ns == found.ns && is_probe_failure_of(each, e, status) &&
            is_slow_response(e, each.text);

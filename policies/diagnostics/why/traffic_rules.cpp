@@ -63,7 +63,8 @@ bool check_listeners(findings& out, corev1::service_port port) {
     });
     // A headless Service often exists only for its DNS records.
     const bool is_for_dns = corev1::service(out.subject.object).spec().cluster_ip() == "None" && pod.listeners->empty();
-    out.add((serves_another || is_for_dns) && problem->code == codes::not_listening ? codes::unused_port
+    out.add(out.sockets(pod),
+            (serves_another || is_for_dns) && problem->code == codes::not_listening ? codes::unused_port
                                                                                     : problem->code,
             problem->text);
     break;
@@ -87,16 +88,17 @@ void check_target_port(findings& out, corev1::service_port port) {
   };
   if (protocol != "TCP" && corev1::service(out.subject.object).spec().ports().size() == 1 &&
       std::ranges::any_of(out.subject.below, listens_on_tcp))
-    out.add(codes::wrong_protocol,
+    out.add(out.spec("the open sockets of its pods"), codes::wrong_protocol,
             fmt::format("its port {} uses {}, but its pods listen on TCP and declare no such {} port", port.port(),
                         protocol, protocol));
   else if (port.target_port().is_string())
-    out.add(codes::no_target_port, fmt::format("none of the pods that it selects has a {} port named {}", protocol,
-                                               port.target_port().string()));
+    out.add(
+        out.spec("those of its pods"), codes::no_target_port,
+        fmt::format("none of the pods that it selects has a {} port named {}", protocol, port.target_port().string()));
   else if (!declared.empty())
-    out.add(codes::undeclared_target_port,
-            fmt::format("its port {} forwards to {}/{}, but its pods declare only {}", port.port(),
-                        target_port_of(port, {}).value_or(0), protocol, text::join(declared, ", ")));
+    out.add_detailed(out.spec("those of its pods"), codes::undeclared_target_port, harmless,
+                     fmt::format("its port {} forwards to {}/{}, but its pods declare only {}", port.port(),
+                                 target_port_of(port, {}).value_or(0), protocol, text::join(declared, ", ")));
 }
 
 void check_isolation(findings& out, corev1::service_port port) {
@@ -107,7 +109,7 @@ void check_isolation(findings& out, corev1::service_port port) {
     const auto denying =
         network_policy::policies_denying_all({pod, transport, *target}, out.subject.policies, out.subject.pods);
     if (denying.empty()) continue;
-    return out.add(codes::isolated,
+    return out.add(out.spec("the NetworkPolicies"), codes::isolated,
                    fmt::format("no pod may connect to port {} of pod/{}, because of the NetworkPolicy {}", *target,
                                pod.name(), text::join(denying, ", ")));
   }
@@ -117,7 +119,7 @@ void check_manual_endpoints(findings& out) {
   const auto& slices = out.subject.children;
   if (out.subject.unreadable.contains("endpointslices")) return;
   if (std::ranges::all_of(slices, [](discoveryv1::endpoint_slice slice) { return slice.endpoints().empty(); }))
-    return out.add_detailed(codes::no_endpoints, details::no_selector,
+    return out.add_detailed(out.current("EndpointSlices"), codes::no_endpoints, details::no_selector,
                             "it has no selector, and no endpoints have been created for it");
   const auto spec = corev1::service(out.subject.object).spec();
   std::set<std::string_view> names;
@@ -126,7 +128,7 @@ void check_manual_endpoints(findings& out) {
       names.insert(api::string_at(port.document(), {"name"}));
   if (spec.cluster_ip() != "None" && !spec.ports().empty() &&
       std::ranges::none_of(spec.ports(), [&](auto port) { return names.contains(port.name()); }))
-    out.add(codes::endpoint_port_mismatch,
+    out.add(out.current("EndpointSlices"), codes::endpoint_port_mismatch,
             fmt::format(R"(its endpoints have no port named "{}")", spec.ports()[0].name()));
 }
 
@@ -137,8 +139,8 @@ void report_unmatched_selector(findings& out) {
   const auto& elsewhere = out.subject.referenced;
   if (!elsewhere.empty())
     message += fmt::format("; {} in the namespace {} has them", name_of(elsewhere[0]), corev1::pod(elsewhere[0]).ns());
-  out.add_detailed(codes::no_endpoints, elsewhere.empty() ? details::no_matching_pod : details::other_namespace,
-                   std::move(message));
+  out.add_detailed(out.spec("the labels of the pods"), codes::no_endpoints,
+                   elsewhere.empty() ? details::no_matching_pod : details::other_namespace, std::move(message));
 }
 
 void check_owners(findings& out) {
@@ -150,7 +152,8 @@ void check_owners(findings& out) {
       if (api::is_pod_ready(pod)) owners.emplace(owner.name().substr(0, end));
     }
   if (owners.size() > 1)
-    out.add(codes::several_workloads, "it selects the pods of several workloads: " + text::join(owners, ", "));
+    out.add(out.current("pods"), codes::several_workloads,
+            "it selects the pods of several workloads: " + text::join(owners, ", "));
 }
 
 /// The built-in proxy runs on the nodes' own network, which no selector matches.
@@ -167,7 +170,7 @@ void check_proxy_access(findings& out, networkingv1::ingress_service_backend bac
       if (!port || !target || !api::is_pod_ready(pod)) continue;
       const auto denying = network_policy::policies_denying_nodes({.pod = pod, .number = *target}, each.policies);
       if (denying.empty()) continue;
-      return out.add(codes::proxy_denied,
+      return out.add(out.spec("the NetworkPolicies"), codes::proxy_denied,
                      fmt::format("the NetworkPolicy {} blocks the proxies on other nodes from port {} of pod/{}",
                                  text::join(denying, ", "), *target, pod.name()));
     }
@@ -183,10 +186,10 @@ void check_path_types(findings& out) {
     for (const auto each : rule.http().paths()) {
       const auto type = api::string_at(each.document(), {"pathType"});
       if (type != "ImplementationSpecific" && each.path().find_first_of("*(") != std::string_view::npos)
-        out.add(codes::literal_path,
+        out.add(out.spec(), codes::literal_path,
                 fmt::format("pathType {} does not treat its path {} as a pattern", type, each.path()));
       else if (type == "Exact" && rule.http().paths().size() == 1)
-        out.add_detailed(codes::literal_path, harmless,
+        out.add_detailed(out.spec(), codes::literal_path, harmless,
                          fmt::format("pathType Exact matches only {}, and no path below it", each.path()));
     }
 }
@@ -194,7 +197,7 @@ void check_path_types(findings& out) {
 void check_nested_conditions(findings& out, const api::json::object& status, std::string_view part,
                              std::string_view name) {
   for (const auto condition : api::list_view<metav1::condition>(api::find(status, {"conditions"})))
-    if (reports_failure(condition)) out.add(condition, fmt::format("{} {}: ", part, name));
+    if (health::reports_failure(condition)) out.add(condition, fmt::format("{} {}: ", part, name));
 }
 
 } // namespace
@@ -207,16 +210,15 @@ std::optional<std::int64_t> target_port_of(corev1::service_port port, corev1::po
   return std::nullopt;
 }
 
-std::optional<reason> listener_problem(const evidence& pod, std::int64_t port) {
+std::optional<conclusion> listener_problem(const evidence& pod, std::int64_t port) {
   if (!pod.listeners) return std::nullopt;
   const auto name = name_of(pod.object);
-  std::optional<reason> out = reason{name, codes::not_listening,
-                                     fmt::format("{} does not listen on port {}; it listens on {}", name, port,
-                                                 or_default(text::join(*pod.listeners, ", "), "no TCP port"))};
+  conclusion out{codes::not_listening, fmt::format("{} does not listen on port {}; it listens on {}", name, port,
+                                                   or_default(text::join(*pod.listeners, ", "), "no TCP port"))};
   for (const auto& address : *pod.listeners) {
     if (!address.ends_with(fmt::format(":{}", port))) continue;
     if (!address.starts_with("127.") && !address.starts_with("[::1]")) return std::nullopt;
-    out = reason{name, codes::listens_on_loopback, fmt::format("{} listens only on {}", name, address)};
+    out = {codes::listens_on_loopback, fmt::format("{} listens only on {}", name, address)};
   }
   return out;
 }
@@ -240,7 +242,7 @@ void check_service_port(findings& out, const evidence& service, std::string_view
     for (const auto port : spec.ports())
       ports.push_back(port.name().empty() ? std::to_string(port.port())
                                           : fmt::format("{} ({})", port.port(), port.name()));
-    return out.add_detailed(codes::service_port_not_found, detail,
+    return out.add_detailed(out.spec("that of " + name_of(service.object)), codes::service_port_not_found, detail,
                             fmt::format("{}{} has no port {}; it has {}", prefix, name_of(service.object),
                                         name.empty() ? std::to_string(number) : std::string(name),
                                         or_default(text::join(ports, ", "), "none")));
@@ -250,7 +252,7 @@ void check_service_port(findings& out, const evidence& service, std::string_view
   for (const auto& pod : service.below)
     if (const auto target = target_port_of(used, pod.object); target && api::is_pod_ready(pod.object))
       if (const auto refusal = listener_problem(pod, *target))
-        return out.add_detailed(refusal->code, detail, fmt::format("{}{}", prefix, refusal->text));
+        return out.add_detailed(out.sockets(pod), refusal->code, detail, fmt::format("{}{}", prefix, refusal->text));
 }
 
 void check_service(findings& out) {
@@ -259,7 +261,8 @@ void check_service(findings& out) {
   const auto& backends = out.subject.children;
   if (spec.type() == "ExternalName") {
     if (text::parse_ip(spec.external_name()))
-      out.add(codes::external_name_is_address, fmt::format("clients look up {} as a DNS name", spec.external_name()));
+      out.add(out.spec(), codes::external_name_is_address,
+              fmt::format("clients look up {} as a DNS name", spec.external_name()));
     return;
   }
   if (spec.selector().empty()) {
@@ -269,7 +272,8 @@ void check_service(findings& out) {
     if (!out.subject.unreadable.contains("pods")) report_unmatched_selector(out);
   } else {
     if (!spec.publish_not_ready_addresses() && std::ranges::none_of(backends, api::is_pod_ready))
-      out.add(codes::no_endpoints, fmt::format("none of the {} pods that it selects is ready", backends.size()));
+      out.add(out.current("pods"), codes::no_endpoints,
+              fmt::format("none of the {} pods that it selects is ready", backends.size()));
     for (const auto port : spec.ports()) {
       check_target_port(out, port);
       check_isolation(out, port);
@@ -277,8 +281,9 @@ void check_service(findings& out) {
     check_owners(out);
   }
   if (spec.type() == "LoadBalancer" && service.status().load_balancer().ingress().empty())
-    out.add(codes::no_address, "no load balancer has assigned it an address; 'troupe component list' shows whether the "
-                               "built-in one is disabled");
+    out.add(out.status(), codes::no_address,
+            "no load balancer has assigned it an address; 'troupe component list' shows whether the "
+            "built-in one is disabled");
   if (out.has_problem()) out.add_warning();
 }
 
@@ -286,7 +291,7 @@ void check_ingress(findings& out) {
   const networkingv1::ingress ingress = out.subject.object;
   const auto name = ingress.spec().ingress_class_name().value_or(ingress.annotations()["kubernetes.io/ingress.class"]);
   if (ingress.status().load_balancer().ingress().empty())
-    out.add(codes::no_address,
+    out.add(out.status(), codes::no_address,
             fmt::format("no controller for {} has given it an address; 'kubectl get ingressclass' lists the classes",
                         name.empty() ? "the default class" : fmt::format("the class {}", name)));
   check_path_types(out);
@@ -314,7 +319,7 @@ void check_ingress(findings& out) {
 void check_route(findings& out) {
   const auto& route = out.subject.object;
   const api::list_view<api::view> parents = api::find(route, {"status", "parents"});
-  if (parents.empty()) out.add(codes::not_attached, "no Gateway controller has accepted it");
+  if (parents.empty()) out.add(out.status(), codes::not_attached, "no Gateway controller has accepted it");
   for (const auto parent : parents)
     check_nested_conditions(out, parent.document(), "parent", api::string_at(parent.document(), {"parentRef", "name"}));
   for (const auto* backend : backends_of_route(route))
@@ -338,7 +343,7 @@ void check_network_policy(findings& out) {
       api::label_selector::from(networkingv1::network_policy(out.subject.object).spec().pod_selector());
   if (!selector || selector->requirements().empty() || out.subject.unreadable.contains("pods")) return;
   if (std::ranges::none_of(out.subject.pods, [&](corev1::pod pod) { return selector->matches(pod.labels()); }))
-    out.add(codes::selects_no_pod,
+    out.add(out.spec("the labels of the pods"), codes::selects_no_pod,
             fmt::format("its podSelector, {}, matches no pod, so it has no effect", selector->text()));
 }
 

@@ -7,6 +7,7 @@
 #include "policies/apiserver/interface/missing.hpp"
 #include "policies/controller_manager/interface/taint_eviction.hpp"
 #include "policies/diagnostics/why/advice.hpp"
+#include "policies/diagnostics/why/expected_states.hpp"
 #include "policies/diagnostics/why/failure_rules.hpp"
 #include "policies/diagnostics/why/references.hpp"
 #include "policies/diagnostics/why/rules.hpp"
@@ -34,30 +35,37 @@ bool is_history(const json::object& dependent, const evidence& owner, bool owner
   return owner_is_healthy && known_kind(dependent) == "Pod" && !api::is_active(dependent);
 }
 
-void examine(const evidence& e, api::time_point now, std::vector<reason>& all) {
+std::vector<reason> examine(const evidence& e, api::time_point now) {
+  std::vector<reason> all;
   findings out(e, now, all);
   if (api::object_view(e.object).deleting()) {
     check_deletion(out);
   } else {
     rules_for(e.object)(out);
+    if (!out.has_problem() && known_kind(e.object) != "Node") check_other_conditions(out);
     check_references(out);
     check_certificates(out);
   }
   const bool healthy = !out.has_problem();
   if (e.outage && (!settled(e.object) || known_kind(e.object) == "CronJob" || !healthy))
-    out.add(e.outage->code, e.outage->text);
+    out.add({"the actors of the nodes", now}, e.outage->code, e.outage->text);
+  const auto add_reasons_of = [&](const evidence& other) {
+    for (auto& each : examine(other, now))
+      out.append(std::move(each));
+  };
   for (const auto& node : e.tainted) {
+    findings of_node(node, now, all);
     for (const auto& taint : taints_against(e.object, node.object))
-      findings(node, now, all).add(codes::tainted, fmt::format("it accepts only pods that tolerate {}", taint));
-    examine(node, now, all);
+      of_node.add(of_node.spec(), codes::tainted, fmt::format("it accepts only pods that tolerate {}", taint));
+    add_reasons_of(node);
   }
   for (const auto& dependent : e.below)
-    if (!is_history(dependent.object, e, healthy, now)) examine(dependent, now, all);
+    if (!is_history(dependent.object, e, healthy, now)) add_reasons_of(dependent);
   add_throttling_reasons(e, now, all);
-  add_failure_reasons(e, all);
-  if (!e.webhook) return;
-  const auto cause = webhook_reason(e.object, *e.webhook);
-  if (std::ranges::find(all, cause) == all.end()) all.push_back(cause);
+  add_failure_reasons(e, now, all);
+  if (e.webhook) out.append(webhook_reason(e.object, *e.webhook, now));
+  excuse_progress(all, e, now);
+  return all;
 }
 
 } // namespace
@@ -119,24 +127,20 @@ bool settled(const json::object& object) {
   if (kind == "Node") return is_node_healthy(object);
   if (kind == "Job") return has_condition(object, "Complete", "True");
   if (rules_for(object) == check_replicas) return is_rolled_out(object);
-  return std::ranges::none_of(conditions_of(object), reports_failure) && !has_failed_phase(object);
+  return std::ranges::none_of(conditions_of(object), health::reports_failure) && !has_failed_phase(object);
 }
 
-std::vector<reason> why(const evidence& e, api::time_point now) {
+std::vector<reason> why(const evidence& e, api::time_point now, demand use) {
   std::vector<reason> out;
+  findings own(e, now, out);
   if (!api::object_view(e.object).deleting())
     for (const auto& field : coverage::missing_for(known_kind(e.object), e.object))
-      findings(e, now, out).add(codes::not_supported, field.text());
-  examine(e, now, out);
+      own.add(own.spec(), codes::not_supported, field.text());
+  std::ranges::move(examine(e, now), std::back_inserter(out));
   // A cordon does not affect a pod that runs already.
   if (std::ranges::count(out, codes::unschedulable, &reason::code) == 0)
     std::erase_if(out, [](const reason& each) { return each.code == codes::volume_on_cordoned_node; });
-  // A workload without pods is a problem only if another object needs them.
-  const bool lacks_endpoints = std::ranges::count(out, codes::no_endpoints, &reason::code) > 0;
-  for (auto& each : out)
-    if (each.code == codes::no_nodes ? !lacks_endpoints
-                                     : each.code == codes::scaled_to_zero && each.object == name_of(e.object))
-      each.detail = harmless;
+  if (use == demand::unknown) excuse_idleness(out, e);
   return out;
 }
 
@@ -186,18 +190,20 @@ bool runs_pods_of(const api::json::object& workload, const api::json::object& se
          api::object_view(workload).ns() == api::object_view(service).ns();
 }
 
-reason webhook_reason(const api::json::object& object, const webhook_evidence& webhook) {
+reason webhook_reason(const api::json::object& object, const webhook_evidence& webhook, api::time_point now) {
+  const auto seen = current_observation("conditions and Events", object, now);
   if (runs_pods_of(object, webhook.service))
     return {webhook.configuration, codes::webhook_blocks_itself,
             fmt::format("the webhook {} must admit its own pods; exclude the namespace {} with its namespaceSelector, "
                         "or set its failurePolicy to Ignore until they run",
-                        webhook.name, api::object_view(object).ns())};
+                        webhook.name, api::object_view(object).ns()),
+            seen};
   const auto behind = webhook.service.empty()
                           ? std::string()
                           : fmt::format("; run 'troupe inspect why' for {} in the namespace {}",
                                         name_of(webhook.service), api::object_view(webhook.service).ns());
   return {webhook.configuration, codes::webhook_fails,
-          fmt::format("the webhook {} does not respond{}", webhook.name, behind)};
+          fmt::format("the webhook {} does not respond{}", webhook.name, behind), seen};
 }
 
 } // namespace troupe::policies::inspection

@@ -2,9 +2,11 @@
 #include "policies/api/views/core_v1.hpp"
 #include "policies/api/views/meta_v1.hpp"
 #include "policies/diagnostics/why/codes.hpp"
+#include "policies/diagnostics/why/observation.hpp"
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 namespace troupe::policies::inspection {
@@ -22,11 +24,17 @@ struct log_source {
   bool operator==(const log_source&) const = default;
 };
 
-/// One problem of an object, or one thing that it waits for.
+/// What a rule has concluded, before it is attached to an object and an observation.
+struct conclusion {
+  std::string code, text;
+};
+
+/// One problem of an object, or a note about it.
 struct reason {
   std::string object; ///< "pod/web-1"
   std::string code;   ///< The component's own where it has one: "Unschedulable", "ImagePullBackOff", "Finalizer"
   std::string text;
+  observation seen;
   std::string ns = {};
   std::optional<log_source> log = {};
   std::string fix = {}; ///< Set for a health problem. `advice_for` has the fixes of the other reasons.
@@ -37,7 +45,11 @@ struct reason {
     text += addition;
     context_bytes += addition.size();
   }
-  bool operator==(const reason&) const = default;
+  /// Two observations of the same fact are one reason.
+  bool operator==(const reason& other) const {
+    return std::tie(object, code, text, ns, log, fix, detail) ==
+           std::tie(other.object, other.code, other.text, other.ns, other.log, other.fix, other.detail);
+  }
 };
 
 /// An object that another one names, such as the Service behind an Ingress.
@@ -66,17 +78,17 @@ struct evidence {
   std::vector<api::json::object> events;
   std::vector<api::json::object> children; ///< What it owns, what a Service selects, what is left in a Namespace
   std::vector<evidence> below;             ///< Of some of the children, and of the followed references
-  /// Of a pod that is bound, and of a claim whose volume is on one node; empty if it is not or the node is gone.
+  /// The node of a bound pod or of a claim's volume, or a cordoned node with a pod of a budget. It may be empty.
   api::json::object node = {};
   std::optional<bool> controlled = {};          ///< Whether a controller for its kind runs, if that is known
   std::optional<webhook_evidence> webhook = {}; ///< That rejects its pods
   std::vector<evidence> tainted = {};           ///< Of a pending pod: some nodes whose taints exclude it
-  std::optional<reason> outage = {};            ///< Set if no node runs the component that it waits for
+  std::optional<conclusion> outage = {};        ///< Set if no node runs the component that it waits for
   std::vector<reference> missing = {};
   std::vector<api::json::object> pods = {}, policies = {}; ///< Of its namespace, if a rule compares it with them
   std::optional<std::vector<std::string>> listeners = {};  ///< Of a running pod, if they are known
   std::vector<api::json::object> referenced = {}; ///< The objects of the references that are not followed
-  std::vector<api::json::object> siblings = {};   ///< Of a PodDisruptionBudget: all budgets of its namespace
+  std::vector<api::json::object> siblings = {};   ///< Of a budget or an empty Service: its kind in its namespace
   std::vector<dependency> dependencies = {};      ///< Of a pod. Their Services are in `below`.
   std::set<std::string> unreadable = {};          ///< What could not be read for it or below it, such as "nodes"
   std::set<std::string> unavailable = {};         ///< Likewise, what a node or its runtime does not provide
@@ -84,8 +96,11 @@ struct evidence {
   api::json::object throttling = {}; ///< Of a pod: the throttled percentage of each measured container
 };
 
+/// Whether a client is known to use the object. Without one, a Service that has no pods may only be idle.
+enum class demand : std::uint8_t { unknown, observed };
+
 /// Returns the object's unsupported fields, then its own problems, then those of the objects below it.
-[[nodiscard]] std::vector<reason> why(const evidence& e, api::time_point now = {});
+[[nodiscard]] std::vector<reason> why(const evidence& e, api::time_point now = {}, demand use = demand::unknown);
 
 /// Returns null if the object is not in `e.referenced`. An empty `ns` matches all namespaces.
 [[nodiscard]] const api::json::object* find_referenced(const evidence& e, std::string_view kind, std::string_view name,
@@ -123,6 +138,7 @@ struct evidence {
 [[nodiscard]] bool runs_pods_of(const api::json::object& workload, const api::json::object& service);
 
 /// Which configuration stands in the way of the object's pods, and whether they are the webhook's own.
-[[nodiscard]] reason webhook_reason(const api::json::object& object, const webhook_evidence& webhook);
+[[nodiscard]] reason webhook_reason(const api::json::object& object, const webhook_evidence& webhook,
+                                    api::time_point now);
 
 } // namespace troupe::policies::inspection

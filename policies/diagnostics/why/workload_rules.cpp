@@ -5,6 +5,7 @@
 #include "policies/api/views/autoscaling_v2.hpp"
 #include "policies/api/views/batch_v1.hpp"
 #include "policies/api/views/policy_v1.hpp"
+#include "policies/diagnostics/why/advice.hpp"
 #include "policies/diagnostics/why/rules.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -49,7 +50,7 @@ bool is_finished(const api::json::object& job) {
 bool check_controller(findings& out) {
   if (out.subject.controlled != false) return true;
   if (!out.subject.outage)
-    out.add(codes::no_controller,
+    out.add({"the actors of the nodes", out.now}, codes::no_controller,
             fmt::format("no controller for the kind {} is running in this cluster", known_kind(out.subject.object)));
   return false;
 }
@@ -68,7 +69,7 @@ void check_old_pods(findings& out) {
   for (const corev1::pod pod : out.subject.children) {
     const auto ordinal = text::leading_number<std::int64_t>(pod.name().substr(pod.name().rfind('-') + 1));
     if (is_old(pod) && !api::is_pod_ready(pod) && ordinal >= strategy.rolling_update().partition().value_or(0))
-      out.add(codes::stuck_on_old_pod,
+      out.add(out.current("pods"), codes::stuck_on_old_pod,
               fmt::format("pod/{} has an old revision of the template and is not ready, and the "
                           "StatefulSet does not replace such a pod",
                           pod.name()));
@@ -81,9 +82,11 @@ void check_governing_service(findings& out) {
   if (!service) return;
   const auto spec = corev1::service(*service).spec();
   if (!spec.selector().empty() && !runs_pods_of(set, *service))
-    out.add(codes::service_mismatch, name_of(*service) + " does not select its pods, so they have no DNS names");
+    out.add(out.spec("that of its Service"), codes::service_mismatch,
+            name_of(*service) + " does not select its pods, so they have no DNS names");
   else if (spec.cluster_ip() != "None")
-    out.add(codes::not_headless, name_of(*service) + ", its serviceName, is not headless");
+    out.add(out.spec("that of its Service"), codes::not_headless,
+            name_of(*service) + ", its serviceName, is not headless");
 }
 
 /// For a StatefulSet or DaemonSet whose update strategy has nothing left to do.
@@ -95,9 +98,10 @@ void check_held_update(findings& out, std::int64_t wanted) {
                            : appsv1::stateful_set(workload).status().updated_replicas();
   const auto partition = strategy.rolling_update().partition().value_or(0);
   if (updated < wanted && (partition > 0 || strategy.type() == "OnDelete"))
-    out.add(codes::update_held, fmt::format("{} of {} pods have the current template, because {}", updated, wanted,
-                                            partition > 0 ? fmt::format("its partition is {}", partition)
-                                                          : "its update strategy is OnDelete"));
+    out.add(
+        out.status(), codes::update_held,
+        fmt::format("{} of {} pods have the current template, because {}", updated, wanted,
+                    partition > 0 ? fmt::format("its partition is {}", partition) : "its update strategy is OnDelete"));
 }
 
 /// The eviction API rejects a pod that has two budgets.
@@ -112,9 +116,22 @@ void check_overlap(findings& out) {
     const auto others = selector_of(other);
     for (const corev1::pod pod : out.subject.pods)
       if (own.matches(pod.labels()) && others.matches(pod.labels()))
-        return out.add(codes::overlapping_budgets,
+        return out.add(out.spec("those of the other budgets"), codes::overlapping_budgets,
                        fmt::format("pod/{} cannot be evicted, because {} selects it too", pod.name(), name_of(other)));
   }
+}
+
+/// Operators protect a primary with a budget that allows no eviction. That is a problem only once a drain needs one.
+void report_exhausted_budget(findings& out, policyv1::pod_disruption_budget_status status) {
+  auto message = fmt::format("it allows no eviction: {} of {} pods are healthy, and it requires {}",
+                             status.current_healthy(), status.expected_pods(), status.desired_healthy());
+  if (status.current_healthy() < status.expected_pods())
+    return out.add_detailed(out.status(), codes::insufficient_pods, out.subject.node.empty() ? harmless : "",
+                            std::move(message));
+  if (out.subject.node.empty())
+    return out.add_detailed(out.status(), codes::blocks_evictions, harmless, std::move(message));
+  out.add(out.status(), codes::blocks_evictions,
+          fmt::format("{}; one of them runs on {}, which is cordoned", message, name_of(out.subject.node)));
 }
 
 } // namespace
@@ -138,22 +155,22 @@ void check_replicas(findings& out) {
     const bool owned = api::array_at(workload, {"metadata", "ownerReferences"}) != nullptr;
     if (counts.wanted > 0 || (owned && known_kind(workload) == "ReplicaSet")) return;
     if (known_kind(workload) == "DaemonSet")
-      out.add(codes::no_nodes, "no node matches its nodeSelector, its affinity and its tolerations");
+      out.add(out.status(), codes::no_nodes, "no node matches its nodeSelector, its affinity and its tolerations");
     else
-      out.add(codes::scaled_to_zero, "it is scaled to 0 replicas");
+      out.add(out.spec(), codes::scaled_to_zero, "it is scaled to 0 replicas");
     return;
   }
   const bool controlled = check_controller(out);
-  if (api::bool_at(workload, {"spec", "paused"})) out.add(codes::paused, "its rollout is paused");
+  if (api::bool_at(workload, {"spec", "paused"})) out.add(out.spec(), codes::paused, "its rollout is paused");
   if (controlled && !is_observed(workload))
-    out.add(codes::not_observed, "its controller has not observed its latest spec yet");
+    out.add(out.status(), codes::not_observed, "its controller has not observed its latest spec yet");
   out.add_condition("ReplicaFailure", "True");
   out.add_condition("Progressing", "False");
   out.add_condition("Available", "False");
   if (counts.ready < counts.wanted)
-    out.add(codes::not_ready, fmt::format("{} of {} pods are ready", counts.ready, counts.wanted));
+    out.add(out.status(), codes::not_ready, fmt::format("{} of {} pods are ready", counts.ready, counts.wanted));
   else if (counts.outdated > 0)
-    out.add(codes::rolling_out, fmt::format("{} pods are not updated yet", counts.outdated));
+    out.add(out.status(), codes::rolling_out, fmt::format("{} pods are not updated yet", counts.outdated));
   // An earlier rejection must not hide the problems of the pods that have been created since.
   static constexpr std::array<std::string_view, 1> resolved{codes::failed_create};
   const bool has_all_pods = known_kind(workload) != "Deployment" &&
@@ -166,23 +183,24 @@ void check_job(findings& out) {
   const batchv1::job job = out.subject.object;
   if (settled(out.subject.object)) return;
   const bool controlled = check_controller(out);
-  if (job.spec().suspend().value_or(false)) return out.add(codes::suspended, "it is suspended");
+  if (job.spec().suspend().value_or(false)) return out.add(out.spec(), codes::suspended, "it is suspended");
   if (out.add_condition("Failed", "True") || out.add_condition("FailureTarget", "True")) return;
   if (job.spec().parallelism() == 0)
-    return out.add(codes::no_parallelism, "it starts no pod, because its parallelism is 0");
+    return out.add(out.spec(), codes::no_parallelism, "it starts no pod, because its parallelism is 0");
   const bool has_pending =
       std::ranges::any_of(out.subject.children, [](corev1::pod pod) { return pod.status().phase() == "Pending"; });
   if (controlled && !job.status().start_time())
-    out.add(codes::not_started, "its controller has not processed it yet");
+    out.add(out.status(), codes::not_started, "its controller has not processed it yet");
   else if (controlled)
-    out.add(codes::running, fmt::format("{} of {} pods have succeeded, {} {} {}", job.status().succeeded(),
-                                        job.spec().completions().value_or(1), job.status().active(),
-                                        job.status().active() == 1 ? "is" : "are",
-                                        !has_pending                 ? "running"
-                                        : job.status().active() == 1 ? "pending"
-                                                                     : "pending or running"));
+    out.add(out.status(), codes::running,
+            fmt::format("{} of {} pods have succeeded, {} {} {}", job.status().succeeded(),
+                        job.spec().completions().value_or(1), job.status().active(),
+                        job.status().active() == 1 ? "is" : "are",
+                        !has_pending                 ? "running"
+                        : job.status().active() == 1 ? "pending"
+                                                     : "pending or running"));
   if (job.status().failed() > job.status().succeeded() + (job.status().active() > 0 ? 1 : 0))
-    out.add(codes::retrying, fmt::format("{} of its pods have failed", job.status().failed()));
+    out.add(out.status(), codes::retrying, fmt::format("{} of its pods have failed", job.status().failed()));
   if (job.status().active() == 0) out.add_warning();
 }
 
@@ -197,15 +215,17 @@ void check_cron_job(findings& out) {
   const batchv1::cron_job cron_job = out.subject.object;
   const auto& jobs = out.subject.children;
   check_controller(out);
-  if (cron_job.spec().suspend().value_or(false)) out.add(codes::suspended, "it is suspended");
+  if (cron_job.spec().suspend().value_or(false)) out.add(out.spec(), codes::suspended, "it is suspended");
   for (const auto& job : jobs)
     if (has_condition(job, "Failed", "True") && !is_superseded(job, jobs))
-      out.add(codes::last_job_failed, fmt::format("its last finished Job, {}, failed", api::object_view(job).name()));
+      out.add(out.current("Jobs"), codes::last_job_failed,
+              fmt::format("its last finished Job, {}, failed", api::object_view(job).name()));
   for (const corev1::event event : out.subject.events)
     if (event.reason() == codes::job_already_active)
       for (const batchv1::job job : jobs)
         if (!is_finished(job.document()) && last_seen(event) >= job.status().start_time())
-          out.add(codes::job_already_active, fmt::format("it skips runs, because job/{} is still running", job.name()));
+          out.add(event_observation(event), codes::job_already_active,
+                  fmt::format("it skips runs, because job/{} is still running", job.name()));
   const auto succeeded = cron_job.status().last_successful_time();
   const auto is_current = [&](corev1::event event) {
     return event.type() == "Warning" && last_seen(event) > succeeded;
@@ -222,22 +242,21 @@ void check_autoscaler(findings& out) {
   if (const auto limited = api::find_condition(conditions, "ScalingLimited");
       limited.reason() == codes::too_many_replicas && spec.min_replicas() != spec.max_replicas())
     out.add(limited);
-  if (conditions.empty()) out.add(codes::not_observed, "its controller has not processed it yet");
+  if (conditions.empty()) out.add(out.status(), codes::not_observed, "its controller has not processed it yet");
 }
 
 void check_disruption_budget(findings& out) {
-  if (!is_observed(out.subject.object)) return out.add(codes::not_observed, "its controller has not processed it yet");
+  if (!is_observed(out.subject.object))
+    return out.add(out.status(), codes::not_observed, "its controller has not processed it yet");
   check_overlap(out);
   const auto status = policyv1::pod_disruption_budget(out.subject.object).status();
   const auto allowed = api::find_condition(status.conditions(), "DisruptionAllowed");
   if (allowed.reason() == "SyncFailed")
     out.add(allowed);
   else if (status.expected_pods() == 0)
-    out.add(codes::no_pods, "its selector matches no pod");
+    out.add(out.status(), codes::no_pods, "its selector matches no pod");
   else if (status.disruptions_allowed() == 0)
-    out.add(status.current_healthy() < status.expected_pods() ? codes::insufficient_pods : codes::blocks_evictions,
-            fmt::format("it allows no eviction: {} of {} pods are healthy, and it requires {}",
-                        status.current_healthy(), status.expected_pods(), status.desired_healthy()));
+    report_exhausted_budget(out, status);
 }
 
 } // namespace troupe::policies::inspection

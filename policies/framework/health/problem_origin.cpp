@@ -18,6 +18,7 @@
 #include "policies/framework/health/problems/managed_fields_not_converted.hpp"
 #include "policies/framework/health/problems/manifests_not_applied.hpp"
 #include "policies/framework/health/problems/mirror_pod_not_written.hpp"
+#include "policies/framework/health/problems/node_condition_failing.hpp"
 #include "policies/framework/health/problems/object_skipped.hpp"
 #include "policies/framework/health/problems/orphan_cleanup_failed.hpp"
 #include "policies/framework/health/problems/pod_status_rejected.hpp"
@@ -57,6 +58,7 @@ const std::string_view reasons_with_secrets[] = {
 /// These quote the host's files and programs, or errors about objects that the subject does not name.
 const std::string_view reasons_with_quotes[] = {
     manifests_not_applied.reason,
+    node_condition_failing.reason,
     static_pod_invalid.reason,
     mirror_pod_not_written.reason,
     registry_credentials_invalid.reason,

@@ -34,11 +34,11 @@ std::string result_text(const check_result& check) {
   return check.summary() + (check.recovery_ms > 0 ? ", recovered within " + seconds_text(check.recovery_ms) : "");
 }
 
-/// Returns a line for each cause.
+/// These are notes, because the run has not shown that they caused the failure.
 std::string causes_text(const check_result& check, std::string_view indent) {
   std::string out;
   for (const auto& cause : check.possible_causes)
-    out += fmt::format("{}Possible cause: {}\n", indent, cause);
+    out += fmt::format("{}Note: {}\n", indent, cause);
   return out;
 }
 

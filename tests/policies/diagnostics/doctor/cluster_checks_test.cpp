@@ -20,6 +20,15 @@ TEST(doctor_cluster, distinguishes_lost_volumes_from_unchecked_ones) {
   EXPECT_EQ(check(R"([{"node":"real","error":"not connected"}])"), "volumes=skipped");
 }
 
+TEST(doctor_cluster, warns_of_the_problems_that_no_other_check_lists) {
+  const auto check = [](const std::string& problems) {
+    return verdicts(check_workloads(api::json::parse(R"({"problems": [)" + problems + "]}").as_object()));
+  };
+  EXPECT_EQ(check(R"({"object": "node/a"}, {"object": "pods/a", "evidence": {"source": "the health report of a"}})"),
+            "workloads=passed");
+  EXPECT_EQ(check(R"({"object": "pod/a", "namespace": "shop"})"), "workloads=warning");
+}
+
 TEST(doctor_cluster, checks_links_leaders_and_sync_times) {
   const auto check = [](const std::string& nodes) {
     return verdicts(check_store(api::json::parse(R"({"nodes": [)" + nodes + "]}").as_object()));

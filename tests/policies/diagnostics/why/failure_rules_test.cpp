@@ -39,6 +39,10 @@ TEST_F(failure_rules_test, a_lookup_names_the_namespace_of_the_service) {
   for (const auto* name : {"db", "db.shop", "db.shop.svc.cluster.local", "db-0.db.shop.svc"})
     EXPECT_THAT(cause(lookup(name)), HasSubstr("the Service db is in the namespace data, not in shop"));
   EXPECT_THAT(cause(lookup("bd.data")), HasSubstr("the namespace data has no Service bd"));
+  EXPECT_EQ(cause(lookup("cache")), "none");
+  EXPECT_EQ(cause(lookup("db.com")), "none");
+  status = R"("conditions": [{"type": "Ready", "status": "False"}])";
+  EXPECT_THAT(cause(lookup("cache")), HasSubstr("the namespace shop has no Service cache"));
   EXPECT_THAT(cause(lookup("db.com")), HasSubstr("the name has no address"));
   EXPECT_THAT(cause(lookup("db"), [](fake_api& cluster) { cluster.forbidden = {"services"}; }),
               HasSubstr("the name has no address"));

@@ -7,6 +7,8 @@
 
 namespace troupe::policies::inspection {
 
+inline const observation planted{"a test", {}};
+
 /// Answers the notebook's reads from a list of objects.
 class fake_api {
 public:

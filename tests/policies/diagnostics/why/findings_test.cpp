@@ -17,8 +17,8 @@ TEST(findings, adds_a_reason_once_and_skips_ignored_warnings) {
   out.add_warning();
   out.add_warning();
   out.add_warning(std::array{std::string_view("New")});
-  EXPECT_THAT(all,
-              testing::ElementsAre(reason{"configmap/c", "New", "", "shop"}, reason{"configmap/c", "Old", "", "shop"}));
+  EXPECT_THAT(all, testing::ElementsAre(reason{"configmap/c", "New", "", planted, "shop"},
+                                        reason{"configmap/c", "Old", "", planted, "shop"}));
 }
 
 } // namespace

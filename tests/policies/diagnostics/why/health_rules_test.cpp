@@ -1,6 +1,6 @@
 #include "policies/diagnostics/why/advice.hpp"
 #include "policies/diagnostics/why/health_rules.hpp"
-#include <gmock/gmock.h>
+#include "tests/policies/diagnostics/why/fake_api.hpp"
 
 namespace troupe::policies::inspection {
 namespace {
@@ -30,7 +30,7 @@ TEST_F(health_rules_test, an_object_gets_only_the_problems_that_concern_it) {
 
 TEST_F(health_rules_test, a_fault_replaces_the_symptom_of_its_pod) {
   scan_result shop;
-  shop.problems.push_back({{"pod/web", "Unhealthy", "", "shop"}, {"deployment/web"}});
+  shop.problems.push_back({{"pod/web", "Unhealthy", "", planted, "shop"}, {"deployment/web"}});
   add_health_problems(shop, "shop", health_report{{{{"FaultInjected", "pods/shop/web", "loss", "heal", true}, "a"}}});
   ASSERT_EQ(shop.problems.size(), 1U);
   EXPECT_EQ(shop.problems[0].cause.code, "FaultInjected");
@@ -38,7 +38,8 @@ TEST_F(health_rules_test, a_fault_replaces_the_symptom_of_its_pod) {
 
 TEST_F(health_rules_test, a_disk_fault_explains_the_disk_pressure_of_its_node) {
   for (const auto* fault : {"DiskUnresponsive", "StateLost"}) {
-    std::vector<reason> reasons{{"node/a", "KubeletHasDiskPressure", "", ""}, {"node/b", fault, "", ""}};
+    std::vector<reason> reasons{{"node/a", "KubeletHasDiskPressure", "", planted, ""},
+                                {"node/b", fault, "", planted, ""}};
     EXPECT_EQ(root_cause(reasons)->code, "KubeletHasDiskPressure");
     reasons[1].object = "node/a";
     EXPECT_EQ(root_cause(reasons)->code, fault);
@@ -56,7 +57,7 @@ TEST_F(health_rules_test, a_scan_omits_other_namespaces) {
 
 TEST_F(health_rules_test, an_eviction_loop_is_one_problem) {
   scan_result shop;
-  shop.problems.push_back({{"pod/web-1-a", "Evicted", "", "shop"}, {"deployment/web"}});
+  shop.problems.push_back({{"pod/web-1-a", "Evicted", "", planted, "shop"}, {"deployment/web"}});
   add_health_problems(shop, "shop",
                       health_report{{{{"PodsKeepFailing", "replicasets.apps/shop/web-1", "", "fix", true}, "a"}}});
   EXPECT_EQ(shop.problems.size(), 1U);

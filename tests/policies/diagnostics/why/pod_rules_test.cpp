@@ -144,7 +144,11 @@ TEST(pod_rules, reports_a_hanging_post_start_hook) {
   api.ready_node("n").add("Pod", "p", R"("spec": {"nodeName": "n",
     "containers": [{"lifecycle": {"postStart": {"exec": {}}}}]}, "status": {"startTime": "2026-01-01T11:00:00Z",
     "containerStatuses": [{"state": {"waiting": {"reason": "ContainerCreating"}}}]})");
-  EXPECT_THAT(api.cause("pod/p"), testing::HasSubstr("PostStartHookRunning"));
+  auto started = api;
+  EXPECT_THAT(api.cause("pod/p"), testing::HasSubstr("ContainerCreating"));
+  started.add("Event", "e", R"("reason": "Started", "involvedObject": {"uid": "p", "fieldPath": "spec.containers{}"},
+    "lastTimestamp": "2026-01-01T11:00:00Z")");
+  EXPECT_THAT(started.cause("pod/p"), testing::HasSubstr("PostStartHookRunning"));
 }
 
 TEST(pod_rules, containers_may_finish_at_different_times) {

@@ -1,6 +1,6 @@
 #include "policies/diagnostics/why/advice.hpp"
 #include "policies/diagnostics/why/stall_rules.hpp"
-#include <gtest/gtest.h>
+#include "tests/policies/diagnostics/why/fake_api.hpp"
 
 namespace troupe::policies::inspection {
 namespace {
@@ -11,7 +11,7 @@ struct stall_rules_test : testing::Test {
     evidence e{api::parse_or_empty(R"({"metadata": {"namespace": "shop", "name": "web"}})")};
     e.object["kind"] = kind;
     e.object["spec"].emplace_object()["nodeName"] = node;
-    std::vector<reason> reasons{{name_of(e.object), symptom, "", "shop"}};
+    std::vector<reason> reasons{{name_of(e.object), symptom, "", planted, "shop"}};
     add_stall_reasons(reasons, e, health_report{{{{"ActorPaused", actor, "paused", "resume", true}, "a"}}});
     return root_cause(reasons)->code == "ActorPaused";
   }

@@ -12,14 +12,16 @@ TEST(traffic_rules, a_selector_without_pods_names_the_closest_pod) {
   EXPECT_THAT(api.cause("svc/web"), testing::EndsWith("the labels app=web; the closest is pod/b with app=webb"));
 }
 
-TEST(traffic_rules, a_numeric_target_port_is_reported_only_if_the_pods_declare_others) {
+TEST(traffic_rules, a_numeric_target_port_is_a_note_if_the_pods_declare_others) {
   for (const auto& [ports, cause] : {std::pair{"", "none"}, std::pair{R"({"containerPort": 8080})", "none"},
                                      std::pair{R"({"containerPort": 80})", "its pods declare only 80/TCP"},
                                      std::pair{R"({"containerPort": 8080, "protocol": "UDP"})", "only 8080/UDP"}}) {
     fake_api api;
     api.add("Service", "web", web_service)
         .ready_pod("a", "web", fmt::format(R"({{"containers": [{{"ports": [{}]}}]}})", ports));
-    EXPECT_THAT(api.cause("svc/web"), testing::EndsWith(cause));
+    const auto reasons = why(api.evidence_of("svc/web"));
+    EXPECT_EQ(root_cause(reasons), nullptr);
+    EXPECT_THAT(reasons.empty() ? "none" : reasons.front().text, testing::EndsWith(cause));
   }
 }
 

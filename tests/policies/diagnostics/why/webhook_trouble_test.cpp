@@ -10,9 +10,9 @@ TEST(webhook_trouble, tells_a_webhook_that_blocks_its_own_pods_from_one_that_blo
                        .as_object();
   EXPECT_EQ(failed_webhook(set, {}), "a.b.c");
   auto service = api::json::parse(R"({"metadata":{"namespace":"a"},"spec":{"selector":{"app":"hook"}}})").as_object();
-  EXPECT_EQ(webhook_reason(set, {"a.b.c", "c", service}).code, "WebhookBlocksItself");
+  EXPECT_EQ(webhook_reason(set, {"a.b.c", "c", service}, {}).code, "WebhookBlocksItself");
   api::set_at(service, {"metadata", "namespace"}, "b");
-  EXPECT_EQ(webhook_reason(set, {"a.b.c", "c", service}).code, "WebhookFails");
+  EXPECT_EQ(webhook_reason(set, {"a.b.c", "c", service}, {}).code, "WebhookFails");
 }
 
 } // namespace troupe::policies::inspection

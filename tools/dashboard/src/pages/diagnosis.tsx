@@ -34,6 +34,9 @@ function Explanation({ of, withFix }: { of: Reason; withFix: boolean }) {
         </small>
       </p>
       <p>{conciseCause(of.message)}</p>
+      {of.evidence && !of.notice && (
+        <p class="faint">{t("seenIn", of.evidence.source, new Date(of.evidence.time).toLocaleString())}</p>
+      )}
       {of.log && (
         <pre class="code" tabIndex={0}>
           {of.log.join("\n")}

@@ -168,6 +168,7 @@ export const zh: Record<Key, string> = {
   logContinues: "日志未完整显示。请打开 Pod 的日志查看其余内容。",
   suggestedFix: "修复建议：",
   whyNot: "为什么它没有正常运行",
+  seenIn: "依据：{0}，时间：{1}",
   whyRefused: "查看受阻原因需要对 /troupe/v1/inspect/why 的 get 权限。",
   mapHint: "引用此对象的对象，以及此对象引用的对象。点击名称可打开。",
   mapAlone: "此命名空间中没有与它关联的对象。",
