@@ -8,6 +8,7 @@ import types
 
 from api_client import Api
 from api_objects import Objects
+from diagnosis_oracle import check_fleet
 from harness import Failure, Kubectl, expect, wait_for
 from hosts.network import host_port
 
@@ -47,6 +48,8 @@ class Fleet:
         self.programs = {}  # Hosts that run another release.
         self.data_dirs = {}  # Hosts whose node sees `host.data` under another path.
         self.kubeconfig = os.path.join(hosts.home, "kubeconfig")
+        self.declared_causes = set()
+        hosts.final_checks.append(lambda: check_fleet(self))
 
     def of(self, host, *args, **options):
         """What a command prints that concerns the cluster of this host."""

@@ -18,6 +18,7 @@ Every *_test.py says in RUNS where it belongs:
 All modules share one pool of --jobs threads.
 
 A test that the default run skips has a marker of long_tests.py, which names the default tests that cover its features.
+After each test, diagnosis_oracle.py checks `troupe inspect why` against the cluster that the test leaves behind.
 """
 import argparse
 import collections
@@ -39,6 +40,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(HERE.parent / "support"))
 import clients
 import cluster
+import diagnosis_oracle
 import oci_runtimes
 from api_objects import NeedsKubectl, RequestFailed
 from harness import Failure, Kubectl, Skipped, run_command
@@ -97,12 +99,14 @@ class Results:
             self.failures.append((name, text))
             print(f"FAILED  {name}\n        " + text.replace("\n", "\n        "), flush=True)
 
-    def run(self, name, function, *args, context=lambda: ""):
+    def run(self, name, function, *args, context=lambda: "", final_check=lambda: None):
         if self.has_given_up():
             return self.leave_out(1)
         begin = time.monotonic()
         try:
-            function(*args)
+            with diagnosis_oracle.running(function):
+                function(*args)
+                final_check()
             self.ok(name, time.monotonic() - begin)
         except Skipped as e:
             if error := skip_error(function, str(e)):
@@ -194,6 +198,7 @@ class Bench:
                 self.node = fleet
             try:
                 yield self.node
+                diagnosis_oracle.check_fleet(self.node)
             except Failure as e:
                 raise Failure(f"{e}\n{self.node.hosts.logs()}") from None
 
@@ -255,8 +260,9 @@ class Run:
             k.objects().request("POST", "/api/v1/namespaces", {"metadata": {"name": namespace}})
         except (NeedsKubectl, RequestFailed) as e:
             return self.results.fail(f"1.{minor} {module.__name__} set-up", str(e))
+        diagnose = functools.partial(diagnosis_oracle.check_scan, k, namespace, set())
         for name, function in tests:
-            self.results.run(name, function, k, context=lambda: ailments(k))
+            self.results.run(name, function, k, context=lambda: ailments(k), final_check=diagnose)
         # The module may have stopped the cluster, which `stop` reports.
         with contextlib.suppress(NeedsKubectl, RequestFailed):
             k.objects().request("DELETE", f"/api/v1/namespaces/{namespace}")
@@ -375,6 +381,7 @@ def main():
     finally:
         run.stop()
     shutil.rmtree(home, ignore_errors=True)
+    print(diagnosis_oracle.summary())
     failures = run.results.failures
     if failures:
         print("\nFailed:")

@@ -45,9 +45,11 @@ void node_manager::report_node_call(const health::problem_kind& kind, const std:
 }
 
 void node_manager::node_changed() {
-  if (node_)
-    context_.problems.set(health::node_condition_failing, context_.node_subject(),
-                          policies::health::node_conditions_cause(node_->body(), context_.now()));
+  std::string cause;
+  if (node_ && !policies::health::failing_node_conditions(node_->body()).empty())
+    cause = policies::health::node_conditions_cause(node_->body(), health::problems_of(context_.self->home_system()),
+                                                    context_.now());
+  context_.problems.set(health::node_condition_failing, context_.node_subject(), cause);
   on_changed_();
 }
 

@@ -65,10 +65,16 @@ bool repeats_eviction(const reason& found, const reason& known) {
          known.object.substr(0, known.object.rfind('-')) == "pod/" + found.object.substr(found.object.find('/') + 1);
 }
 
+/// A component can report a failure as a Node condition too. The health problem has the better fix.
+bool mirrors_problem(const reason& known, const health::listed_problem& found) {
+  return known.detail == details::node_condition && known.object == "node/" + found.node && known.text == found.cause;
+}
+
 void add_own_health_reasons(std::vector<reason>& reasons, const evidence& e, const health_report& report) {
   for (const auto& each : report.problems) {
     if (!each.ongoing || !is_about(each, e.object)) continue;
     const auto message = each.subject == noted_name(e.object) ? each.cause : problem_message(each);
+    std::erase_if(reasons, [&](const reason& known) { return mirrors_problem(known, each); });
     const bool is_listed =
         std::ranges::any_of(reasons, [&](const reason& r) { return r.code == each.reason && r.text == message; });
     if (!is_listed)
@@ -113,6 +119,9 @@ void add_health_problems(scan_result& result, const std::string& ns, const healt
     if (!ns.empty() && own_ns != ns && (!own_ns.empty() || !each.ongoing)) continue;
     const bool is_problem = each.ongoing && (ns.empty() || own_ns == ns || !each.warning || is_fault(each));
     const auto found = standalone_reason(each, report, is_problem);
+    for (auto& known : result.problems)
+      if (is_problem && mirrors_problem(known.cause, each)) known.cause = found;
+    if (std::ranges::count(result.problems, found, &problem::cause) > 0) continue;
     bool explains_pod = false;
     for (auto& known : result.problems)
       if (auto& cause = known.cause; is_problem && is_fault(each) && cause.ns == own_ns &&

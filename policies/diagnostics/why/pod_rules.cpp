@@ -296,6 +296,9 @@ void check_pod(findings& out) {
   if (const auto resize = api::find_condition(status.conditions(), "PodResizePending"); resize.status() == "True")
     out.add(out.status(), codes::resize_pending,
             fmt::format("its resize is {}: {}", text::lower(resize.reason()), resize.message()));
+  // The phase changes only after the containers have stopped.
+  if (status.reason() == codes::evicted && status.phase() != "Failed")
+    return out.add(out.status(), codes::evicted, std::string(status.message()));
   if (ready || (status.phase() != "Failed" && check_lingering(out))) return;
   if (status.phase() == "Failed" && (!explained || !status.reason().empty()))
     out.add(out.status(), or_default(status.reason(), codes::failed), std::string(status.message()));

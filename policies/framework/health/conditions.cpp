@@ -53,11 +53,14 @@ std::vector<metav1::condition> failing_node_conditions(const api::json::object& 
   return out;
 }
 
-std::string node_conditions_cause(const api::json::object& node, api::time_point now) {
+std::string node_conditions_cause(const api::json::object& node, const std::vector<listed_problem>& known,
+                                  api::time_point now) {
   std::vector<std::string> parts;
   for (const auto each : failing_node_conditions(node)) {
     const auto since = api::parse_time(api::string_at(each.document(), {"lastTransitionTime"})).value_or(now);
     if (each.status() == "Unknown" || (each.type() == "Ready" && now - since < std::chrono::minutes(1))) continue;
+    if (std::ranges::any_of(known, [&](const auto& other) { return other.ongoing && other.cause == each.message(); }))
+      continue;
     parts.push_back(fmt::format("{}={} ({}): {}", each.type(), each.status(), each.reason(), each.message()));
   }
   return text::join(parts, "; ");

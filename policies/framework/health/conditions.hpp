@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/views/meta_v1.hpp"
+#include "policies/framework/health/problem.hpp"
 #include <vector>
 
 /// Decides which status conditions are bad, including those of software that Troupe does not know.
@@ -14,6 +15,8 @@ namespace troupe::policies::health {
 
 /// Describes the failing conditions of a Node for its own kubelet, or returns an empty string. It omits the status
 /// Unknown, which the kubelet is about to overwrite, and the first minute of Ready=False, which a start can take.
-[[nodiscard]] std::string node_conditions_cause(const api::json::object& node, api::time_point now);
+/// A component that sets a condition may have reported the same message among the `known` problems.
+[[nodiscard]] std::string node_conditions_cause(const api::json::object& node, const std::vector<listed_problem>& known,
+                                                api::time_point now);
 
 } // namespace troupe::policies::health

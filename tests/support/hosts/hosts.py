@@ -25,6 +25,7 @@ class Hosts:
     def __init__(self, count, subnets=1, beside=None, families=("IPv4",), disks=False, file_system="ext4", disk_bytes=None):
         self.families, self.disks, self.file_system, self.disk_bytes = families, disks, file_system, disk_bytes
         self.lock, self.hosts = threading.Lock(), []
+        self.final_checks = []  # These run at the end of a `with` block that has not failed.
         self.keeper = subprocess.Popen([sys.executable, "-E", "-s", str(self.here / "keeper.py"), beside or tempfile.gettempdir()],
                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         try:
@@ -75,9 +76,13 @@ class Hosts:
         return self
 
     def __exit__(self, kind, error, _):
-        if isinstance(error, Exception):
-            error.args = (f"{error}\n{self.logs()}",)
-        self.end()
+        try:
+            if isinstance(error, Exception):
+                error.args = (f"{error}\n{self.logs()}",)
+            for check in () if error else self.final_checks:
+                check()
+        finally:
+            self.end()
 
     def logs(self):
         return "\n".join(host.logs() for host in self.hosts if host.processes)

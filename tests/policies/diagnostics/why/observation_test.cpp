@@ -35,6 +35,24 @@ TEST(observation, a_degraded_pod_network_is_a_problem_of_its_ready_pods) {
   EXPECT_EQ(cluster.cause("pod/agent"), "none");
 }
 
+TEST(observation, a_condition_that_mirrors_a_health_problem_is_not_repeated) {
+  fake_api cluster;
+  cluster.add("Node", "n", R"("status": {"conditions": [{"type": "Ready", "status": "True"},
+    {"type": "BackupFailing", "status": "True", "message": "no bucket"}]})");
+  cluster.problems = R"({"reason": "BackupDegraded", "subject": "nodes/n", "cause": "no bucket", "ongoing": true})";
+  const auto all = cluster.complete([&](auto& notes) { return diagnose_namespace("", notes, cluster.now); }).value();
+  ASSERT_EQ(all.found.problems.size(), 1U);
+  EXPECT_EQ(all.found.problems[0].cause.code, "BackupDegraded");
+  EXPECT_EQ(cluster.diagnose("node/n").reasons.size(), 1U);
+}
+
+TEST(observation, an_eviction_counts_before_the_containers_have_stopped) {
+  fake_api cluster;
+  cluster.ready_node("n").add("Pod", "p", R"("spec": {"nodeName": "n"}, "status": {"phase": "Running",
+    "reason": "Evicted", "message": "too large", "conditions": [{"type": "Ready", "status": "True"}]})");
+  EXPECT_EQ(cluster.cause("pod/p"), "pod/p Evicted: too large");
+}
+
 TEST(observation, a_note_has_no_fix) {
   const reason note{"pod/p", "LookupFailed", "", planted, "shop", {}, "Correct the name.", harmless};
   EXPECT_FALSE(document(note).contains("fix"));

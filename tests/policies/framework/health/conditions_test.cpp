@@ -29,8 +29,10 @@ TEST(health_conditions, a_kubelet_reports_unreadiness_after_a_minute) {
   const api::json::array conditions(1, named_condition("Ready", "False", "KubeletNotReady"));
   const api::json::object node{{"status", api::json::object{{"conditions", conditions}}}};
   const auto start = api::parse_time("2026-01-01T00:00:00Z").value_or(api::time_point());
-  EXPECT_EQ(node_conditions_cause(node, start + std::chrono::seconds(59)), "");
-  EXPECT_EQ(node_conditions_cause(node, start + std::chrono::seconds(60)), "Ready=False (KubeletNotReady): ");
+  EXPECT_EQ(node_conditions_cause(node, {}, start + std::chrono::seconds(59)), "");
+  EXPECT_EQ(node_conditions_cause(node, {}, start + std::chrono::seconds(60)), "Ready=False (KubeletNotReady): ");
+  const std::vector<listed_problem> with_same_message(1);
+  EXPECT_EQ(node_conditions_cause(node, with_same_message, start + std::chrono::seconds(60)), "");
 }
 
 } // namespace
