@@ -140,7 +140,7 @@ def test_tokens(c):
         expect_equal(fleet.kubectl(one).names("nodes"), ["host1"])
         # Nobody home, and the way is cut.
         hosts.network.cut([one], [other])
-        said = fleet.refused(other, "--join", token, "--roles", "worker", seconds=180)
+        said = fleet.refused(other, "--join", token, "--roles", "worker", "--discover-seconds", "2", seconds=180)
         expect_in(one.address, said)
         hosts.network.heal()
         fleet.join(other, token, roles="worker")

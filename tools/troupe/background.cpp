@@ -3,6 +3,7 @@
 #include "actors/process/restart.hpp"
 #include "actors/process/systemd.hpp"
 #include "net/process/fd.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/text/encoding.hpp"
 #include "tools/troupe/confidential.hpp"
 #include "tools/troupe/run.hpp"
@@ -20,6 +21,7 @@ using actors::cluster::arguments_to_stay, actors::cluster::noted_removal;
 
 namespace {
 
+constexpr auto notify_variable = "NOTIFY_SOCKET";
 constexpr std::string_view note_mark = "note ", ready_mark = "ok\n", later_mark = "later\n";
 /// Others that are started together are there by the first; by the second a person or a script wants to get on.
 constexpr auto told_after = std::chrono::seconds(3), let_go_after = std::chrono::seconds(17);
@@ -103,6 +105,30 @@ int fork_detached(const std::string& data_dir, const std::function<int(int ready
   return noted_removal(data_dir) ? status_removed : 1;
 }
 
+void continue_in_background(const std::string& data_dir, const std::string& message,
+                            const std::function<void()>& in_child) {
+  const pid_t foreground = getpid();
+  const int status = fork_detached(data_dir, [&](int ready_fd) {
+    starter to(ready_fd);
+    try {
+      in_child();
+    } catch (const command_error& error) {
+      to.failed(error.what());
+      throw;
+    }
+    to.later(message);
+    return 0;
+  });
+  // The child now owns everything that destructors would clean up.
+  if (getpid() == foreground) std::_Exit(status);
+}
+
+std::string background_hint(const std::string& data_dir) {
+  return fmt::format("It keeps trying in the background. Its log is {}/troupe.log\n"
+                     "Stop it with: troupe down --data-dir {}",
+                     data_dir, text::shell_word(data_dir));
+}
+
 void starter::note(std::string_view text) const {
   if (fd_ >= 0) put(fd_, std::string(note_mark) + std::string(text));
 }
@@ -125,16 +151,18 @@ void patience::look(std::chrono::steady_clock::duration waited, const std::strin
     said_ = missing;
   }
   if (!is_over(waited) || !to.listens()) return;
-  to.later(fmt::format("the node is running but not ready: it is waiting for {0}\nIt keeps trying in the background. "
-                       "Its log is {1}/troupe.log\nStop it with: troupe down --data-dir {2}",
-                       missing, data_dir, text::shell_word(data_dir)));
+  to.later(
+      fmt::format("the node is running but not ready: it is waiting for {}\n{}", missing, background_hint(data_dir)));
+}
+
+service_manager service_manager::borrowed() {
+  const auto* name = std::getenv(notify_variable);
+  return service_manager(name != nullptr ? name : "");
 }
 
 service_manager service_manager::of_this_process() {
-  constexpr auto variable = "NOTIFY_SOCKET";
-  auto* name = std::getenv(variable);
-  service_manager out(name ? name : "");
-  unsetenv(variable);
+  auto out = borrowed();
+  unsetenv(notify_variable);
   return out;
 }
 

@@ -19,6 +19,13 @@ inline constexpr int status_waiting = 3, status_removed = 4;
 /// The caller must have a single thread, and no secrets in its arguments.
 [[nodiscard]] int fork_detached(const std::string& data_dir, const std::function<int(int ready_fd)>& run_child);
 
+/// Continues in a child process that writes to the node's log, and calls `in_child` there. The foreground process then
+/// prints `message` and exits with `status_waiting`. The caller must have a single thread. Throws a `command_error`.
+void continue_in_background(const std::string& data_dir, const std::string& message,
+                            const std::function<void()>& in_child);
+/// Tells the user that a node keeps trying, where its log is, and how to stop it.
+[[nodiscard]] std::string background_hint(const std::string& data_dir);
+
 /// The end of the pipe in the program in the background. Without one (-1) nothing is said.
 class starter {
 public:
@@ -55,6 +62,8 @@ class service_manager {
 public:
   /// Takes the socket out of the environment: what this program starts must not speak for it.
   [[nodiscard]] static service_manager of_this_process();
+  /// Leaves the socket in the environment, for a later call of `of_this_process`.
+  [[nodiscard]] static service_manager borrowed();
   /// An empty name: nobody listens.
   explicit service_manager(std::string socket) : socket_(std::move(socket)) {}
 

@@ -31,7 +31,15 @@ struct hunt {
   std::deque<discovery::nonce> asked;
   joining::sightings found;
   joining::search_report report;
+  std::chrono::steady_clock::time_point settled{}; ///< `settle` after the first valid response
 
+  error_or<> search(const discovery::search_config& how) {
+    const auto sent = discovery::search(
+        how, [&] { return ask(); }, [&](std::string_view datagram, const std::string&) { return hear(datagram); });
+    if (!sent) return failure("--discover", sent.error());
+    report.queries += *sent;
+    return {};
+  }
   std::string ask() {
     discovery::nonce n{};
     random(n);
@@ -48,8 +56,9 @@ struct hunt {
       if (auto a = joining::parse_address(text)) seen.addresses.push_back(std::move(*a));
     bool first = found.empty();
     if (!found.add(seen)) return count(discovery::fault::malformed);
-    if (first) return settle;
-    return std::nullopt;
+    if (!first) return std::nullopt;
+    settled = std::chrono::steady_clock::now() + settle;
+    return settle;
   }
   std::optional<std::chrono::milliseconds> count(discovery::fault why) {
     switch (why) {
@@ -94,15 +103,21 @@ error_or<std::optional<discovery::keys>> discovery_keys(const start_settings& s)
 
 void forget_discovery_secret() { forget_variable(variable); }
 
-error_or<discovered> discover(const discovery::keys& keys, const discovery::search_config& how) {
+error_or<discovered> discover(const discovery::keys& keys, const discovery::search_config& how,
+                              const std::function<bool(const std::string& cause)>& keep_waiting) {
   hunt h{keys};
-  auto sent = discovery::search(how, [&] { return h.ask(); },
-                                [&](std::string_view datagram, const std::string&) { return h.hear(datagram); });
-  if (!sent) return failure("--discover", sent.error());
-  h.report.queries = *sent;
-  if (h.found.empty())
-    return tl::make_unexpected(joining::nobody_answers(
-      h.report, std::chrono::duration_cast<std::chrono::seconds>(how.limit), how.where.port));
+  for (auto searched = how.limit;; searched += how.limit) {
+    if (const auto done = h.search(how); !done) return failure(done.error());
+    if (!h.found.empty()) break;
+    const auto cause =
+        joining::nobody_answers(h.report, std::chrono::duration_cast<std::chrono::seconds>(searched), how.where.port);
+    if (!keep_waiting || !keep_waiting(cause)) return failure(cause);
+  }
+  // A search that ends soon after the first response could miss a second cluster with the same secret.
+  auto rest = how;
+  rest.limit = std::chrono::ceil<std::chrono::milliseconds>(h.settled - std::chrono::steady_clock::now());
+  if (rest.limit.count() > 0)
+    if (const auto done = h.search(rest); !done) return failure(done.error());
   auto one = h.found.result();
   if (!one) return tl::make_unexpected(one.error());
   return discovered{joining::encode(joining::join_string{one->addresses, one->ca, keys.token_id, keys.token_secret}),

@@ -5,6 +5,7 @@
 #include "net/discovery/secret.hpp"
 #include "policies/text/error.hpp"
 #include "tools/troupe/settings.hpp"
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -26,6 +27,8 @@ struct discovered {
   std::string where; ///< which cluster, its addresses, and how many answers did not count: a sentence for the user
 };
 /// Searches this network for the cluster that knows the secret. Blocks. The error is a sentence with the remedy.
-[[nodiscard]] error_or<discovered> discover(const net::discovery::keys& keys, const net::discovery::search_config& how);
+/// Whenever `how.limit` passes without a response, `keep_waiting` gets the cause and decides whether to continue.
+[[nodiscard]] error_or<discovered> discover(const net::discovery::keys& keys, const net::discovery::search_config& how,
+                                            const std::function<bool(const std::string& cause)>& keep_waiting = {});
 
 } // namespace troupe::tools

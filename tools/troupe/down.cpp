@@ -134,7 +134,8 @@ int run_down(const down_settings& s) {
   // A purge also deletes a directory whose cluster.json is damaged, and a reset can be repeated.
   if (!config && s.deletes != deletion::everything) {
     if (std::filesystem::exists(folder + "/cluster.json")) return complain(config.error().message());
-    if (s.deletes == deletion::nothing) return complain("there is no cluster in " + folder);
+    // A node that is waiting to join has a process, but no cluster.json.
+    if (s.deletes == deletion::nothing && !pid) return complain("there is no cluster in " + folder);
   }
   const auto left = config ? tear_down(*config, s) : std::vector<std::string>();
   // A recursive delete would also delete the contents of whatever is still mounted.

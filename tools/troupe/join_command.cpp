@@ -96,6 +96,7 @@ void plan_service(join_plan& plan, const service_unit& unit, const variable_map&
   plan.new_service_settings = unwrap(missing_service_settings(unit, plan.lasting));
   plan.unit = unit.name;
   next.join = plan.settings.join;
+  next.discover_s = plan.settings.discover_s;
   plan.settings = std::move(next);
 }
 
@@ -107,7 +108,8 @@ join_plan plan_join(CLI::App& parsed, join_arguments& given) try {
     throw command_error("a join token is required: run 'troupe token create' on a control-plane node, and then "
                         "'troupe join TOKEN' here; or use --discover");
   plan.settings = given.settings;
-  plan.settings.join = join_string_of(given.settings);
+  join_wait wait(given.settings, join_wait::caller::command);
+  plan.settings.join = join_string_of(given.settings, wait);
   forget_variable("TROUPE_JOIN");
   if (const auto unit = find_service_unit(given.no_service ? "" : default_unit_name))
     plan_service(plan, *unit, variables);
@@ -121,6 +123,7 @@ join_plan plan_join(CLI::App& parsed, join_arguments& given) try {
     auto previous = adopt_settings(*saved);
     if (previous && is_same_directory(previous->cluster.data_dir, data_dir)) {
       previous->join = plan.settings.join;
+      previous->discover_s = plan.settings.discover_s;
       return {.settings = std::move(*previous), .command = *saved};
     }
     if (!previous)
@@ -166,7 +169,7 @@ int run_join(join_plan plan) {
       return complain(
           fmt::format("the running node was not changed: {}; to join anyway, first run 'troupe down'", usable.error()));
   // A running node stops only after the cluster has accepted the token.
-  if (!is_member) warn_about_overlaps(unwrap(join_now(s)));
+  if (join_wait wait(s, join_wait::caller::command); !is_member) warn_about_overlaps(unwrap(join_now(s, wait)));
   if (plan.unit.empty()) {
     if (pid && !stop_process(*pid, data_dir)) return complain(fmt::format("process {} did not exit", *pid));
     return detach(data_dir, plan.command.arguments);
@@ -200,6 +203,7 @@ command_runner declare_join(CLI::App& app) {
   command->footer(
       R"(If the service is installed, the flags are added to /etc/default/troupe, and systemd or OpenRC runs the node.
 Otherwise the node runs in the background. The command returns when the node is ready. The token is not stored.
+If the cluster is not running yet, the command waits for it.
 
 Examples:
   # Join as a worker

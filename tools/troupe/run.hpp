@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/process/process.hpp"
 #include "net/owned/process.hpp"
+#include "tools/troupe/join_wait.hpp"
 #include "tools/troupe/settings.hpp"
 #include <chrono>
 #include <csignal>
@@ -47,11 +48,11 @@ int turned_away(const start_settings& settings, const std::string& why);
 /// Prints a warning if --roles or --components differs from what the cluster has assigned to the node.
 void warn_about_ignored_components(const start_settings& settings, const actors::cluster::cluster_config& config);
 /// Returns the join token from the flags, or else searches the LAN for the cluster. Throws a `command_error`.
-[[nodiscard]] std::string join_string_of(const start_settings& settings);
+[[nodiscard]] std::string join_string_of(const start_settings& settings, join_wait& wait);
 /// Whether a member must join again, because its certificate has expired or was revoked.
 [[nodiscard]] bool needs_new_token(const start_settings& settings, const actors::cluster::cluster_config& known);
 /// Makes the node a member without starting it.
-[[nodiscard]] error_or<actors::cluster::cluster_config> join_now(const start_settings& settings);
+[[nodiscard]] error_or<actors::cluster::cluster_config> join_now(const start_settings& settings, join_wait& wait);
 
 /// `troupe up`: starts the cluster's first node and runs until a signal ends it; the exit status. `arguments` are those
 /// of the program, to start it again in the background.

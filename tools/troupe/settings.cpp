@@ -176,10 +176,11 @@ actors::settings::table settings_table(start_settings& s) {
       .persist(settings::persistence::fixed);
   table.add("discover", "", &s.discover, "Find the cluster on the LAN with the discovery secret and join as a worker")
       .persist(settings::persistence::fixed);
+  auto search_limit = settings::unit_count_field(s.discover_s, units::whole_seconds(units::second, units::day));
+  search_limit.get = [&s] { return s.discover_s == 0 ? std::string() : std::to_string(s.discover_s); };
   table
-      .add("discover-seconds", "DURATION",
-           settings::unit_count_field(s.discover_s, units::whole_seconds(units::second, units::day)),
-           "How long to search for the cluster")
+      .add("discover-seconds", "DURATION", search_limit,
+           "Fail if the cluster does not respond within this time; also applies to a token")
       .persist(settings::persistence::fixed);
   table.section(settings::help_group::components, settings::scope::host);
   table

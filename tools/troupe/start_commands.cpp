@@ -135,7 +135,7 @@ error_or<> settle_components(start_settings& s, bool joins) {
   return check_can_start(s);
 }
 
-std::string join_string_of(const start_settings& s) {
+std::string join_string_of(const start_settings& s, join_wait& wait) {
   if (s.join == "-") return unwrap(read_secret_input("--join -"));
   if (!s.join.empty()) return s.join;
   if (!s.join_file.empty()) return unwrap(read_secret_file("--join-file", s.join_file, "use it to join the cluster"));
@@ -147,16 +147,16 @@ std::string join_string_of(const start_settings& s) {
     throw command_error("--discover needs the cluster's discovery secret; create one with 'troupe token "
                         "discovery-secret', and pass it to a control-plane node and to this node with "
                         "--discovery-secret-file or TROUPE_DISCOVERY_SECRET");
-  fmt::print(stderr, "troupe: searching the LAN for the cluster for up to {} s\n", s.discover_s);
+  fmt::print(stderr, "troupe: searching the LAN for the cluster\n");
   net::discovery::search_config search;
   search.also = net::discovery::ipv6_group();
-  search.limit = std::chrono::seconds(s.discover_s);
-  const auto found = unwrap(discover(*keys, search));
+  search.limit = std::chrono::seconds(1);
+  const auto found = unwrap(discover(*keys, search, std::ref(wait)));
   fmt::print(stderr, "troupe: {}\n", found.where);
   return found.join;
 }
 
-error_or<cluster_config> join_now(const start_settings& s) try {
+error_or<cluster_config> join_now(const start_settings& s, join_wait& wait) try {
   const auto components = s.components.value_or(s.cluster.components());
   if (const auto valid = check_first_start(s, /*joins=*/true); !valid) return failure(valid.error());
   auto prepared = unwrap(prepare_node(s.cluster, local_host()));
@@ -165,8 +165,12 @@ error_or<cluster_config> join_now(const start_settings& s) try {
     unwrap(update_options(*known, s.cluster));
     prepared.options = known->options;
   }
-  const join_options options{join_string_of(s), components, s.cluster.link_listener().port,
-                             !s.cluster.api_listener().port_given && !joining::is_role_placement(components)};
+  const join_options options{.join = join_string_of(s, wait),
+                             .components = components,
+                             .link_port = s.cluster.link_listener().port,
+                             .api_port_may_differ =
+                                 !s.cluster.api_listener().port_given && !joining::is_role_placement(components),
+                             .keep_waiting = std::ref(wait)};
   return run_blocking(join_cluster({local_host()}, std::move(prepared), options));
 } catch (const command_error& error) {
   return tl::make_unexpected(error.what());
@@ -187,7 +191,11 @@ int run_node(start_settings s, const std::vector<std::string>& arguments) {
   if (member && s.joins())
     if (auto known = load_instance(s.cluster.data_dir); known && needs_new_token(s, *known))
       member = false;
-  auto config = member && s.detach ? load_instance(s.cluster.data_dir) : member ? return_to(s) : join_now(s);
+  const auto join = [&] {
+    join_wait wait(s, join_wait::caller::node);
+    return join_now(s, wait);
+  };
+  auto config = !member ? join() : s.detach ? load_instance(s.cluster.data_dir) : return_to(s);
   forget_variable("TROUPE_JOIN");
   if (!config) return turned_away(s, config.error().message());
   if (s.ready_fd < 0) {

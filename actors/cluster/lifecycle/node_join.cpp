@@ -93,7 +93,10 @@ void check_join_reply(const joining::join_reply& reply, const joining::join_requ
     throw command_error(joining::to_text(server) + ": the CA in the response does not match the join token");
 }
 
-/// Returns an error if another attempt could succeed, and throws it otherwise.
+bool is_transient(const cluster_response& response) { return response.code == 429 || response.code >= 500; }
+
+/// Returns an error if another attempt could succeed, and throws it otherwise. The code is `unavailable` if the server
+/// is unreachable or not ready.
 task<error_or<joining::join_reply>> try_join(node_context context, const joining::address& server,
                                              const std::string& ca_hash, joining::join_request request,
                                              std::chrono::milliseconds left) {
@@ -102,7 +105,10 @@ task<error_or<joining::join_reply>> try_join(node_context context, const joining
   const cluster_request get_ca{server, {}, "GET", "ca", {}, std::min(left, connect_timeout)};
   const auto described = co_await context.send(get_ca);
   const auto info = cluster_info_in(described, ca_hash);
-  if (!info) co_return tl::make_unexpected(prefix + info.error().message());
+  if (!info) {
+    const bool is_unavailable = !described || is_transient(*described);
+    co_return failure(is_unavailable ? error_code::unavailable : error_code::unknown, prefix + info.error().message());
+  }
   if (!info->placement && !joining::is_role_placement(request.components()))
     throw command_error(prefix +
                         "it runs a release without component placement: upgrade the cluster first, or use --roles");
@@ -112,7 +118,7 @@ task<error_or<joining::join_reply>> try_join(node_context context, const joining
                                   "join", joining::encode(request),  std::clamp(left, connect_timeout, join_timeout)};
   const auto response = co_await context.send(post_join);
   if (!response) co_return tl::make_unexpected(prefix + response.error().message() + skew_hint(info->clock, host));
-  if (response->code == 429 || response->code >= 500) co_return tl::make_unexpected(prefix + response->message());
+  if (is_transient(*response)) co_return failure(error_code::unavailable, prefix + response->message());
   if (!response->ok()) throw command_error(response->message());
   auto reply = joining::decode_join_reply(response->body);
   if (!reply) throw command_error(prefix + reply.error().message());
@@ -125,26 +131,38 @@ task<error_or<joining::join_reply>> try_join(node_context context, const joining
   co_return reply;
 }
 
+std::string describe_failed_join(std::vector<std::string> errors) {
+  std::erase(errors, "");
+  return fmt::format("cannot join through any control-plane node ({}); check that the cluster is running and that no "
+                     "firewall blocks these addresses; if they have changed, run 'troupe token create' again",
+                     fmt::join(errors, "; "));
+}
+
 task<joining::join_reply> find_and_join(node_context context, const joining::join_string& token,
-                                        const joining::join_request& request, std::chrono::seconds timeout) {
-  const auto deadline = context.steady_now() + timeout;
+                                        const cluster_config& config, joining::join_request request,
+                                        const join_options& options) {
+  auto deadline = context.steady_now() + options.limit;
   std::vector<std::string> errors(token.addresses.size());
   for (;;) {
+    // The host may get its address during the wait.
+    request.address = address_for_joining(config, token.addresses, context.host);
+    bool all_unavailable = true;
     for (std::size_t i = 0; i < token.addresses.size(); ++i) {
       const auto left = context.time_until(deadline);
       if (left.count() <= 0) break;
       auto reply = co_await try_join(context, token.addresses[i], token.ca, request, left);
       if (reply) co_return std::move(*reply);
       errors[i] = reply.error().message();
+      all_unavailable = all_unavailable && reply.error().code() == error_code::unavailable;
+    }
+    if (all_unavailable && options.keep_waiting) {
+      if (!options.keep_waiting(describe_failed_join(errors))) break;
+      deadline = context.steady_now() + options.limit;
     }
     if (context.time_until(deadline) <= join_backoff) break;
     co_await context.pause(join_backoff);
   }
-  std::erase(errors, "");
-  throw command_error(
-      fmt::format("cannot join through any control-plane node ({}); check that the cluster is running and that no "
-                  "firewall blocks these addresses; if they have changed, run 'troupe token create' again",
-                  fmt::join(errors, "; ")));
+  throw command_error(describe_failed_join(errors));
 }
 
 void save_credentials(const fs::path& data_dir, const joining::join_reply& r, const certificates::key& own,
@@ -190,12 +208,11 @@ task<cluster_config> join_cluster(node_context context, cluster_config c, join_o
   r.program = host.version();
   r.name = c.node_name;
   r.placed = policies::cluster::placement{o.components, c.disabled, 0};
-  r.address = address_for_joining(c, token.addresses, host);
   r.link_port = c.link_port;
   r.api_port = serves_api ? c.api_port : std::uint16_t{0};
   r.signing_request = unwrap(certificates::make_signing_request(key, "troupe node"));
   r.expected = requested_settings(c);
-  const auto reply = co_await find_and_join(context, token, r, o.limit);
+  const auto reply = co_await find_and_join(context, token, c, r, o);
   // A node that only renews its expired certificate keeps its ID, so it must keep its store too.
   if (const auto known = load_instance(c.data_dir, host.disk()); !known || known->node_id != reply.node.id)
     unwrap(begin_initialization(c.data_dir, host));
