@@ -63,7 +63,7 @@ def read_commands() -> Commands:
 
 def unknown_in_invocations(text: str, commands: Commands) -> Iterator[str]:
     for line in INVOCATION.findall(text):
-        words, path = line.split("  ")[0].split(), tuple[str, ...]()
+        words, path = re.split("  | -- ", line)[0].split(), tuple[str, ...]()
         while words and (*path, words[0]) in commands:
             path = (*path, words.pop(0))
         if (path and path[0] in (*OWN_PARSERS, "help")) or "{" in "".join(words[:1]) or f"troupe {line}".startswith(NOT_COMMANDS):
