@@ -34,6 +34,7 @@ def test_workers_wait_for_their_server(c: Any) -> None:
         join.says(f"{WAITING}no cluster on this network responded")
         # A node that waits has its data directory to itself, and stops like any other.
         expect_in("is running in", fleet.refused(by_token, "--join", token))
+        expect_in("has not joined a cluster yet", fleet.of(by_token, "status"))
         stop = by_token.start(c.troupe, "down", "--data-dir", by_token.data)
         expect(stop.wait() == 0 and "Stopped." in stop.text(), stop.text())
         node.wait()

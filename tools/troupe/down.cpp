@@ -123,7 +123,8 @@ int run_down(const down_settings& s) {
   if (pid && ::access((folder + "/lock").c_str(), W_OK) != 0 && errno == EACCES)
     return complain(fmt::format("the node in {} belongs to another user: run this command with sudo", folder));
   if (s.deletes != deletion::nothing && !is_data_dir(folder))
-    return complain(fmt::format("{} is not a cluster's data directory; nothing was deleted", folder));
+    return complain(describe_pending_join(folder).value_or(folder + " is not a cluster's data directory") +
+                    "; nothing was deleted");
   if (!deletion_confirmed(s, folder, config && config->components().has(policies::cluster::component::store)))
     return complain("canceled; nothing was changed");
   if (pid && !is_document(s.format)) fmt::print("Stopping the node in {} (process {}) …\n", folder, *pid);
@@ -171,7 +172,8 @@ int run_status(const std::string& data_dir, const std::string& format, bool need
   } else if (pid) {
     fmt::print("running in {} (process {})\n", folder, *pid);
     if (const auto config = load_instance(folder)) fmt::print("{}", placement_lines(*config));
-    fmt::print("{}", health_text(health));
+    const auto pending = describe_pending_join(folder);
+    fmt::print("{}", pending ? *pending + "\n" : health_text(health));
   } else {
     fmt::print("not running in {}\n", folder);
   }

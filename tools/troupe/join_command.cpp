@@ -162,6 +162,7 @@ int run_join(join_plan plan) {
     fmt::print("Node {} is already running in this cluster. Its settings were not changed.\n", known->node_name);
     return 0;
   }
+  if (const auto pending = describe_pending_join(data_dir)) return complain(*pending);
   if (pid && !known) return complain(fmt::format("process {} is using {}", *pid, data_dir));
   unwrap(check_input_files(s));
   if (pid && runs_on_this_host(*pid, data_dir))

@@ -1,5 +1,7 @@
 #include "tools/troupe/join_wait.hpp"
+#include "actors/cluster/lifecycle/saved_state.hpp"
 #include "policies/framework/command_error.hpp"
+#include "policies/text/encoding.hpp"
 #include "tools/troupe/background.hpp"
 #include "tools/troupe/run.hpp"
 #include <algorithm>
@@ -50,5 +52,15 @@ void join_wait::release_starter() {
 }
 
 void join_wait::take_lock() { lock_ = unwrap(actors::cluster::data_dir_lock::take(data_dir_)); }
+
+std::optional<std::string> describe_pending_join(const std::string& data_dir) {
+  std::error_code error;
+  if (!actors::cluster::running_in(data_dir) || std::filesystem::exists(data_dir + "/cluster.json", error) ||
+      actors::cluster::has_node_files(data_dir))
+    return std::nullopt;
+  return fmt::format("the node has not joined a cluster yet, and its log shows why; to stop it, run 'troupe down "
+                     "--data-dir {}'",
+                     text::shell_word(data_dir));
+}
 
 } // namespace troupe::tools

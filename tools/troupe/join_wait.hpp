@@ -37,4 +37,7 @@ private:
   std::optional<actors::cluster::data_dir_lock> lock_;
 };
 
+/// Returns a sentence with the next step if the process in the data directory is waiting to join.
+[[nodiscard]] std::optional<std::string> describe_pending_join(const std::string& data_dir);
+
 } // namespace troupe::tools
