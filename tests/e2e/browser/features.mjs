@@ -213,7 +213,7 @@ export async function a_traced_create_opens_its_waterfall(world) {
 export async function keys_alone_lead_to_an_object_and_along_its_map(world) {
   await shop(world);
   const page = await world.open("/");
-  await sees(page, "Latest warnings");
+  await sees(page, "Needs attention");
   await page.keyboard.press("/");
   await page.keyboard.type("database secret");
   await page.getByRole("option", { name: "database", selected: true }).waitFor();
@@ -285,7 +285,7 @@ export async function a_type_that_is_added_gets_its_pages(world) {
     throw new Skipped("the server has no custom resources");
   const ns = await namespace(world, "custom");
   const page = await world.open("/");
-  await sees(page, "Latest warnings");
+  await sees(page, "Needs attention");
   const version = {
     name: "v1",
     served: true,

@@ -49,6 +49,8 @@ export async function the_overview_lists_every_problem_and_a_service_its_endpoin
   const problems = page.locator(".panel", { hasText: "Needs attention (" });
   await problems.waitFor();
   assert.equal(await problems.locator("tbody tr").count(), 5);
+  assert.match(await page.locator("main .panel").first().innerText(), /^Needs attention/);
+  assert.equal(await page.getByText(/^(Latest warnings|Health problems)$/).count(), 0);
   await problems.getByRole("button", { name: "more" }).last().click();
   for (const name of "abcdefghij") await sees(page, `service/${name}`);
   await sees(page, "Not checked:");
@@ -70,7 +72,27 @@ export async function the_overview_lists_every_problem_and_a_service_its_endpoin
   await page.route("**/inspect/why?*", (request) => request.fulfill({ status: 503, body: "no quorum" }));
   await go(page, "/");
   await sees(page, "The diagnosis failed: no quorum");
+  await sees(page.locator(".panel", { hasText: "Needs attention" }), "Latest warnings");
   await world.api("DELETE", `/api/v1/namespaces/${ns}`);
+}
+
+export async function the_overview_shows_the_list_of_inspect_why_and_no_other(world) {
+  const cause = "the disk is full";
+  const health = { reason: "DiskFull", subject: "", cause, fix: "", severity: "error", ongoing: true, ageSeconds: 1 };
+  const problems = [{ object: "node/a", affected: ["node/a"], reason: "DiskFull", message: cause }];
+  const page = await world.newPage();
+  let why = { json: { problems, notices: [], notes: [] } };
+  await page.route("**/inspect/why?allNamespaces=true", (request) => request.fulfill(why));
+  const nodes = [{ name: "a", problems: [health] }];
+  await page.route("**/inspect/problems?*", (request) => request.fulfill({ json: { nodes } }));
+  await page.goto(world.door.address);
+  await sees(page, "Needs attention (1)");
+  await page.locator(".plot canvas").first().waitFor();
+  assert.equal(await page.getByText(cause).count(), 1);
+  why = { status: 403, body: "forbidden" };
+  await page.reload();
+  await sees(page, "Health problems");
+  assert.equal(await page.getByText(cause).count(), 1);
 }
 
 export async function a_viewer_signs_in_at_the_node_and_has_a_viewers_rights(world) {
@@ -126,7 +148,10 @@ export async function texts_of_users_stay_text(world) {
   // Names of roles may have nearly anything.
   const role = '<img class="planted" src="x">?#&';
   await world.api("POST", `/apis/rbac.authorization.k8s.io/v1/namespaces/${ns}/roles`, { metadata: { name: role } });
-  const page = await world.open(`/?ns=${ns}`);
+  const page = await world.newPage();
+  // The overview lists events only if it has no diagnosis.
+  await page.route("**/inspect/why?namespace=*", (request) => request.fulfill({ status: 403, body: "forbidden" }));
+  await page.goto(`${world.door.address}#/?ns=${ns}`);
   const showsAsText = async (wanted) => {
     await sees(page.locator("main"), wanted);
     assert.equal(await page.locator(".planted").count(), 0);

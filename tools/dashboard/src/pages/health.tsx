@@ -1,6 +1,6 @@
 import { get } from "../api/http";
 import { inspectPath, type OfNodes } from "../api/inspect";
-import { Badge, Panel, Problem } from "../parts/blocks";
+import { Badge, Problem } from "../parts/blocks";
 import { CappedTable, useCapped } from "../parts/capped";
 import { useAnswer } from "../parts/use";
 import { duration, t } from "../text";
@@ -15,13 +15,13 @@ interface HealthProblem {
   ageSeconds: number;
 }
 
-export interface Health {
+interface Health {
   problems: (HealthProblem & { node: string })[];
   /** Why the health of the cluster or of a node could not be read. */
   errors: string[];
 }
 
-export function useHealth(): Health {
+function useHealth(): Health {
   const read = () => get<OfNodes<{ problems: HealthProblem[] }>>(inspectPath("problems"));
   const { value, problem, code } = useAnswer(read, "problems", 15_000);
   const nodes = value?.nodes ?? [];
@@ -34,11 +34,14 @@ export function useHealth(): Health {
   return { problems, errors };
 }
 
-export function HealthProblems({ health: { problems, errors } }: { health: Health }) {
+/** The nodes report these without a quorum, which the diagnosis needs. */
+export function HealthProblems() {
+  const { problems, errors } = useHealth();
   const [firstErrors, moreErrors] = useCapped(errors, 3);
   if (!problems.length && !errors.length) return null;
   return (
-    <Panel title={t("healthProblems")}>
+    <>
+      <h3 class="padded">{t("healthProblems")}</h3>
       {firstErrors.map((error) => (
         <Problem key={error} text={t("healthNotChecked", error)} />
       ))}
@@ -61,6 +64,6 @@ export function HealthProblems({ health: { problems, errors } }: { health: Healt
           ))}
         </CappedTable>
       )}
-    </Panel>
+    </>
   );
 }

@@ -2,7 +2,7 @@ import { get } from "../api/http";
 import { kindNamed, pathOf, type Kind } from "../api/kinds";
 import type { LiveTable, Row } from "../api/live";
 import { workloadOf } from "../model/causes";
-import { Age, Badge, Head, Panel } from "../parts/blocks";
+import { Age, Badge, Head } from "../parts/blocks";
 import { CappedTable } from "../parts/capped";
 import { now } from "../parts/clock";
 import { Events } from "../parts/events";
@@ -14,7 +14,7 @@ import { link, objectLink } from "../route";
 import { bytes, figure, quantity, t } from "../text";
 import { ClusterMap } from "./cluster_map";
 import { ProblemList } from "./diagnosis";
-import { HealthProblems, useHealth } from "./health";
+import { HealthProblems } from "./health";
 import { LoadInBrief } from "./load";
 
 /** What is not done after so many seconds needs attention. */
@@ -129,7 +129,7 @@ function Trouble({ kind, row, text }: { kind: Kind; row: Row; text: string }) {
   );
 }
 
-/** Lists objects by their status alone, for a user who cannot get the diagnosis. */
+/** Lists objects by their status alone. */
 function NotReady({ among }: { among: Watched[] }) {
   const all = among.flatMap(({ kind, unwell }) => (kind ? unwell.map((each) => ({ ...each, kind })) : []));
   const overdue = all.filter(
@@ -148,13 +148,24 @@ function NotReady({ among }: { among: Watched[] }) {
   );
 }
 
+/** Replaces the diagnosis if that is denied or fails. Beside a diagnosis, these lists would repeat its causes. */
+function Symptoms({ among }: { among: Watched[] }) {
+  return (
+    <>
+      <HealthProblems />
+      <NotReady among={among} />
+      <h3 class="padded">{t("warnings")}</h3>
+      <Events ns={scope.value} query={{ fieldSelector: "type=Warning" }} most={8} withObjects />
+    </>
+  );
+}
+
 export function Overview() {
   const nodes = useWatched("nodes");
   const deployments = useWatched("deployments.apps");
   const statefulSets = useWatched("statefulsets.apps");
   const pods = useWatched("pods");
   const claims = useWatched("persistentvolumeclaims");
-  const health = useHealth();
   const isEmpty = [pods, deployments].every(({ table }) => table.state.value === "live" && !table.items.value.length);
   return (
     <div class="page">
@@ -169,7 +180,11 @@ export function Overview() {
           </a>
         </div>
       )}
-      <ClusterMap />
+      <ProblemList
+        key={scope.value}
+        ns={scope.value}
+        fallback={<Symptoms among={[nodes, deployments, statefulSets, claims, pods]} />}
+      />
       <div class="cards">
         <Count of={nodes} />
         <Count of={deployments} />
@@ -177,16 +192,8 @@ export function Overview() {
         <Count of={pods} />
         {nodes.table.state.value !== "refused" && <Usage />}
       </div>
-      <ProblemList
-        key={scope.value}
-        ns={scope.value}
-        fallback={<NotReady among={[nodes, deployments, statefulSets, claims, pods]} />}
-      />
-      <HealthProblems health={health} />
+      <ClusterMap />
       <LoadInBrief />
-      <Panel title={t("warnings")}>
-        <Events ns={scope.value} query={{ fieldSelector: "type=Warning" }} most={8} withObjects />
-      </Panel>
     </div>
   );
 }

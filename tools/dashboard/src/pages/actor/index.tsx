@@ -1,7 +1,8 @@
 import { useRef } from "preact/hooks";
 import { get } from "../../api/http";
 import { inspectPath } from "../../api/inspect";
-import { actorName, conditionOf, handlerNs, queueNs, rated, type Actor, type Rated } from "../../model/actors";
+import { extendHistory, type Point } from "../../model/actor_history";
+import { actorName, conditionOf, rated, type Actor } from "../../model/actors";
 import { Awaited, Badge, Fact, Head, Note, Panel, Problem, Table } from "../../parts/blocks";
 import { CappedTable, useCapped } from "../../parts/capped";
 import { ActorLink, Delay } from "../../parts/inspection";
@@ -28,8 +29,6 @@ interface Details {
   thread?: { stack?: string[]; error?: string };
 }
 
-type Point = Rated & { time: number };
-const pointsMax = 300;
 const tabs = ["summary", "state", "lastMessages", "trace"] as const;
 
 function Action(props: { action: "pause" | "resume" | "restart"; node: string; id: string; done: () => void }) {
@@ -42,15 +41,11 @@ function Action(props: { action: "pause" | "resume" | "restart"; node: string; i
 }
 
 function Charts({ points }: { points: Point[] }) {
-  const curve = (label: string, value: (point: Point) => number | null) => ({
-    label,
-    times: points.map(({ time }) => time),
-    values: points.map(value),
-  });
-  const delays = [
-    curve(t("time_queue"), (p) => (p.component ? queueNs(p) : null)),
-    curve(t("time_handler"), handlerNs),
-  ];
+  const curve = (label: string, value: (point: Point) => number | null) => {
+    const measured = points.filter((point) => value(point) !== null);
+    return { label, times: measured.map(({ time }) => time), values: measured.map(value) };
+  };
+  const delays = [curve(t("time_queue"), (p) => p.queueNs), curve(t("time_handler"), (p) => p.handlerNs)];
   return (
     <div class="plots">
       <Plot title={t("messageRate")} height={130} format={figure} curves={[curve(t("handled"), (p) => p.rate)]} />
@@ -122,8 +117,8 @@ function Related({ title, node, all = [] }: { title: string; node: string; all: 
   );
 }
 
-function Summary({ node, details, points }: { node: string; details: Details; points: Point[] }) {
-  const { actor } = details;
+function Summary({ node, details }: { node: string; details: Details & { points: Point[]; busy: number } }) {
+  const { actor, points, busy } = details;
   return (
     <>
       <Charts points={points} />
@@ -132,7 +127,7 @@ function Summary({ node, details, points }: { node: string; details: Details; po
       <dl class="panel facts">
         <Fact name={t("age")}>{duration(actor.ageNs / 1e9)}</Fact>
         <Fact name={t("handled")}>{actor.handled}</Fact>
-        <Fact name={t("busy")}>{figure(100 * (points.at(-1)?.busy ?? 0))} %</Fact>
+        <Fact name={t("busy")}>{figure(100 * busy)} %</Fact>
         <Fact name={t("restarts")}>{actor.restarts}</Fact>
         {Boolean(actor.roles?.length) && <Fact name={t("role")}>{actor.roles?.join(", ")}</Fact>}
         <Related title={t("callsActors")} node={node} all={details.asks} />
@@ -144,11 +139,14 @@ function Summary({ node, details, points }: { node: string; details: Details; po
 
 function useActor(node: string, id: string) {
   const points = useRef<Point[]>([]);
+  const previous = useRef<Actor | undefined>(undefined);
   const read = async () => {
     const details = await get<Details>(inspectPath(`actors/${id}`, { node }));
-    const point = { ...rated(node, details.actor, points.current.at(-1)), time: Date.now() / 1000 };
-    points.current = [...points.current, point].slice(-pointsMax);
-    return { ...details, points: points.current, stateText: details.stateError ?? (await toYaml(details.state)) };
+    const actor = rated(node, details.actor, previous.current);
+    previous.current = actor;
+    points.current = extendHistory(points.current, actor, details.lastMessages ?? [], Date.now() / 1000);
+    const stateText = details.stateError ?? (await toYaml(details.state));
+    return { ...details, points: points.current, busy: actor.busy, stateText };
   };
   return useAnswer(read, id, 2000);
 }
@@ -183,7 +181,7 @@ export function ActorPage({ node, id }: { node: string; id: string }) {
       )}
       {details && (
         <Tabs all={[...tabs]} open={tab} choose={(name) => refine({ tab: name })}>
-          {tab === "summary" && <Summary node={node} details={details} points={details.points} />}
+          {tab === "summary" && <Summary node={node} details={details} />}
           {tab === "state" && (
             <pre class="code" tabIndex={0}>
               {details.stateText}
