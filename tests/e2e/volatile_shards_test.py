@@ -154,3 +154,4 @@ def test_a_single_voter_is_warned_about_and_its_loss_is_logged(c):
         fleet.processes[host].stop()
         fleet.again(host).says("volatile_data_lost shard=1", 30)
         wait_for("the problem", lambda: "VolatileDataLost" in str(problems(fleet, host)))
+        expect_in("lost all events", problems(fleet, host))

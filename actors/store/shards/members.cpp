@@ -7,7 +7,7 @@
 #include "actors/store/shards/shards.hpp"
 #include "policies/framework/health/problems/replica_unavailable.hpp"
 #include "policies/framework/health/problems/shard_replica_unavailable.hpp"
-#include "policies/framework/health/problems/volatile_data_lost.hpp"
+#include "policies/store/interface/volatile_loss.hpp"
 #include <algorithm>
 #include <caf/send.hpp>
 #include <fmt/format.h>
@@ -249,12 +249,10 @@ task<> local_members::begin_life(std::uint32_t shard) {
   if (cluster::founds(*s->in_memory, *member)) {
     spdlog::info("shards: group_begins shard={} revision={} losses={}", shard, s->in_memory->begun_at,
                  s->in_memory->losses);
-    if (s->in_memory->losses > 0) {
+    if (auto loss = cluster::volatile_loss(*map_.current(), shard, roles::store_shard(shard).name())) {
       spdlog::warn("shards: volatile_data_lost shard={} reason=\"most of its voters stopped, so it starts empty\"",
                    shard);
-      health::reporter(*host_.self)
-          .record(health::volatile_data_lost, roles::store_shard(shard).name(),
-                  "most of the shard's voters stopped, so it has lost its objects");
+      health::reporter(*host_.self).record(std::move(*loss));
     }
   }
   spawn_blocking(*host_.self, *host_.env, opener, config_of(host_.config, *map_.current(), *s, *member),
