@@ -82,19 +82,26 @@ inspection::replica_report report_replica(const store::store_status& status) {
   return out;
 }
 
-std::vector<inspection::shard_report> report_shards(const shards::shards_status& all) {
+/// The reports lack the state of a member.
+std::vector<inspection::shard_report> report_shards(const shards::shard_map& map) {
   std::vector<inspection::shard_report> out;
-  for (const auto& [id, status] : all.members) {
+  for (const auto& shard : map.shards) {
     std::vector<std::string> types; // Shard 0 has all other types, and lists none.
-    for (const auto& [type, placed] : all.map.types)
-      if (placed.shard == id && id != 0) types.push_back(type);
-    const auto* shard = all.map.find(id);
-    out.push_back({.shard = id,
-                   .replica = report_replica(status),
-                   .types = std::move(types),
-                   .in_memory = shard && shard->in_memory});
+    for (const auto& [type, placed] : map.types)
+      if (placed.shard == shard.id && shard.id != 0) types.push_back(type);
+    out.push_back({.shard = shard.id, .types = std::move(types), .in_memory = shard.in_memory.has_value()});
   }
   return out;
+}
+
+task<> add_member_report(store::client member, inspection::shard_report shard, inspection::store_report& report) {
+  const auto status = co_await member.status().or_error();
+  if (!status) {
+    report.error = fmt::format("the store did not respond for shard {}: {}", shard.shard, text_of(status.error()));
+    co_return;
+  }
+  shard.replica = report_replica(*status);
+  report.shards.push_back(std::move(shard));
 }
 
 void add_disk_activity(const store::sync_board& board, std::vector<inspection::shard_report>& reports) {
@@ -261,31 +268,32 @@ task<error_or<json::value>> local_actors::read_state(caf::actor target, std::str
 }
 
 caf::actor local_actors::own_member(std::uint32_t shard) const {
-  auto own = roles_.find(roles::store_shard(shard).name());
-  // A host with an impaired disk gives that role to another host's member.
-  if (own == roles_.end()) own = roles_.find(roles::store_member(shard, config_.node_id).name());
+  // The member of a volatile shard has a new ID after each start.
+  const auto serving_role = roles::store_shard(shard).name(), prefix = serving_role + "/member/";
+  auto own = roles_.lower_bound(prefix);
+  if (own == roles_.end() || !own->first.starts_with(prefix)) own = roles_.find(serving_role);
   return own == roles_.end() ? caf::actor() : living_actor(self_, own->second);
 }
 
 task<query_result<inspection::store_report>> local_actors::describe_store() const {
-  const auto first = own_member(0);
-  if (!first) co_return no_store_failure();
+  if (!own_member(0)) co_return no_store_failure();
   inspection::store_report out;
-  bool is_listed = false;
+  std::vector<inspection::shard_report> known(1);
   if (shards_) {
     const shards::client manager(self_->core(), shards_, config_.actor_timeout);
     const auto all = co_await manager.status().or_error();
-    is_listed = static_cast<bool>(all);
+    // The manager reports the members that serve this host, which can run on other hosts.
     if (all)
-      out.shards = report_shards(**all);
+      known = report_shards((*all)->map);
     else
       out.error = "cannot list the shards other than 0: " + text_of(all.error());
   }
-  if (!is_listed) {
-    const auto status = co_await store_client(self_, first, config_.actor_timeout).status().or_error();
-    if (!status) co_return inspection::query_failure("the store did not respond: " + text_of(status.error()));
-    out.shards.push_back({.shard = 0, .replica = report_replica(*status)});
-  }
+  std::vector<task<>> requests;
+  for (const auto& each : known)
+    if (const auto member = own_member(each.shard))
+      requests.push_back(add_member_report(store_client(self_, member, config_.actor_timeout), each, out));
+  co_await when_all(std::move(requests));
+  std::ranges::sort(out.shards, {}, &inspection::shard_report::shard);
   if (config_.syncs) add_disk_activity(*config_.syncs, out.shards);
   co_return out;
 }
