@@ -1,9 +1,20 @@
 #include "actors/apiserver/request_record.hpp"
+#include "actors/framework/load/recorder.hpp"
 #include <caf/actor_clock.hpp>
 #include <caf/actor_system.hpp>
 #include <optional>
 
 namespace troupe::actors::apiserver {
+
+namespace {
+
+void count_for_client(caf::actor_system& system, const policies::authorization::attributes& request, int code,
+                      std::chrono::nanoseconds duration) {
+  record_api_request(system, {request.who.name, request.verb, request.is_resource() ? request.resource : request.path,
+                              request.api_group, request.subresource, code, duration});
+}
+
+} // namespace
 
 void request_record::identify(environment_ptr env, policies::authorization::attributes request) {
   env_ = std::move(env);
@@ -35,8 +46,13 @@ std::string request_record::target() const {
 std::string request_record::summary() const { return request_.verb + ' ' + target(); }
 
 bool request_record::finish(int code) {
-  if (!env_ || finished_.exchange(true)) return false;
+  if (request_.verb.empty() || finished_.exchange(true)) return false;
+  if (!env_) {
+    count_for_client(system_, request_, code, {});
+    return false;
+  }
   timing_.enter(timing_.phase(), system_.clock().now());
+  count_for_client(system_, request_, code, timing_.elapsed());
   if (timing_.elapsed() >= policies::inspection::slow_request_log::threshold)
     env_->steps().note_slow_request(
         {env_->now(), request_.verb, target(), request_.who.name, code, cause.trace, timing_.shares()});

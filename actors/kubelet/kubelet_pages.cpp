@@ -4,6 +4,7 @@
 #include "actors/kubelet/kubelet.hpp"
 #include "actors/kubelet/kubelet_metrics.hpp"
 #include "actors/kubelet/pod/pod_session.hpp"
+#include "policies/framework/load/cpu_load.hpp"
 #include "policies/framework/metrics/exposition.hpp"
 #include "policies/kubelet/pod/pod_status.hpp"
 #include "policies/kubelet/stats/api_objects.hpp"
@@ -157,7 +158,7 @@ caf::result<std::uint32_t, std::string, std::string> kubelet_state::page(const s
                                    std::string(path.substr(sizeof "/logs" - 1)));
   if (path == "/configz") return json_page(configuration(context_.config()));
   if (path == "/stats/summary" || path == "/metrics/resource" || path == "/metrics/cadvisor" || path == "/listeners" ||
-      path == "/throttling")
+      path == "/throttling" || path == policies::inspection::cpu_load_path)
     return context_.self->delegate(context_.ctx->meter, read_atom::value, std::string(path) + target.substr(query));
   return text_page(404, "404 page not found\n");
 }

@@ -1,6 +1,7 @@
 #include "net/http/target.hpp"
 #include "policies/diagnostics/inspector/component_tree.hpp"
 #include "policies/diagnostics/inspector/flows.hpp"
+#include "policies/diagnostics/inspector/load_report.hpp"
 #include "policies/diagnostics/inspector/memory_report.hpp"
 #include "policies/diagnostics/inspector/placement.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
@@ -107,8 +108,24 @@ std::string link_findings(api_client& cluster, const inspect_settings& s) {
   return slow_links_text(graph);
 }
 
-std::string top_findings(const std::vector<inspection::actor_row>& rows) {
-  return inspection::slow_actors_text(rows) +
+using load_reports = inspection::node_results<inspection::load_report>;
+
+load_reports read_load(api_client& cluster, const inspect_settings& s) {
+  const auto query = s.node.empty() ? "" : "?node=" + net::http::percent_encode(s.node);
+  const auto response = cluster.get("/troupe/v1/inspect/load" + query);
+  if (response) return inspection::decode_nodes<inspection::load_report>(*response);
+  const bool is_older_release = response.error().code == 404;
+  return {{.name = "any node",
+           .error = is_older_release ? "the server's version is too old" : in_words(response.error(), s)}};
+}
+
+/// In a terminal with `height` lines, the findings must leave room for the table of actors.
+std::string top_findings(const std::vector<inspection::actor_row>& rows, const load_reports& load,
+                         std::size_t height = std::string::npos) {
+  auto out = fitted(inspection::workload_findings_text(load), height / 4, std::string::npos);
+  if (!out.empty() && !out.ends_with('\n')) out += "\n";
+  return out + inspection::slow_actors_text(inspection::without_waiting_actors(rows, load)) +
+         inspection::api_clients_text(load, std::clamp<std::size_t>(height / 12, 1, 5)) +
          "\nLast 15-30s: QUEUE50/99 in the mailbox, P50/99 in the handler. NOW: unfinished.\n";
 }
 
@@ -151,9 +168,10 @@ private:
     if (!details_.empty()) return;
     const auto before = std::exchange(nodes_, sample(client_, settings_));
     actors_ = inspection::rows_of(before, nodes_);
-    // Flows are costly to collect, and links are probed only every few seconds.
+    // Flows and CPU limits are costly to collect, and links are probed only every few seconds.
     if (std::chrono::steady_clock::now() < links_due_) return;
     links_ = link_findings(client_, settings_);
+    load_ = read_load(client_, settings_);
     links_due_ = std::chrono::steady_clock::now() + std::chrono::seconds(5);
   }
 
@@ -211,7 +229,7 @@ private:
     // The nodes of a large cluster must not push the table off the screen.
     head += "\n" + fitted(summary(nodes_, actors_), (lines / 4) + 1, std::string::npos);
     if (!head.ends_with('\n')) head += "\n";
-    head += links_ + top_findings(actors_);
+    head += links_ + top_findings(actors_, load_, lines);
     const auto used = static_cast<std::size_t>(std::ranges::count(head, '\n')) + 1;
     return head + with_cursor(top_text(rows_, settings_, 2), cursor_, lines > used ? lines - used : 1);
   }
@@ -230,6 +248,7 @@ private:
   const screen& terminal_;
   samples nodes_;
   std::vector<inspection::actor_row> actors_, rows_;
+  load_reports load_;
   std::string links_;
   std::chrono::steady_clock::time_point links_due_;
   std::size_t cursor_ = 0;
@@ -276,7 +295,7 @@ int show_top(const inspect_settings& s) {
     const auto all = inspection::rows_of(before, after);
     const auto rows = top_rows(all, s);
     if (table) {
-      const auto head = summary(after, all) + link_findings(*cluster, s) + top_findings(all);
+      const auto head = summary(after, all) + link_findings(*cluster, s) + top_findings(all, read_load(*cluster, s));
       fmt::print("{}", text::escape_controls(head + top_text(rows, s, 0)));
     } else {
       print_documents(documents(rows), s.where.format);

@@ -68,7 +68,7 @@ CLI::App* add_tree(CLI::App& to, const settings_ptr& s) {
 }
 
 CLI::App* add_top(CLI::App& to, const settings_ptr& s) {
-  auto* c = add(to, s, "top", "Continuously show the slowest actors. In a terminal, Enter opens one",
+  auto* c = add(to, s, "top", "Continuously show the busiest API clients, and slow pods and actors",
                 "  troupe inspect top\n  troupe inspect top --sort mailbox --node host2\n"
                 "  troupe inspect top --by type --rounds 1 --rows 10\n"
                 "  troupe inspect top --rounds 1 --rows 5 -o json");

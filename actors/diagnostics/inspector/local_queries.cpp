@@ -1,5 +1,6 @@
 #include "actors/diagnostics/inspector/flows.hpp"
 #include "actors/diagnostics/inspector/http.hpp"
+#include "actors/diagnostics/inspector/load.hpp"
 #include "actors/diagnostics/inspector/node_logs.hpp"
 #include "actors/diagnostics/inspector/pod_failures.hpp"
 #include "actors/diagnostics/inspector/recording_queries.hpp"
@@ -136,6 +137,9 @@ struct inspector_state::query_handlers {
   }
   encoded_report operator()(const inspection::flows_query& /*query*/) const {
     return ready_report(api::encode_document(report_flows(state.local_)));
+  }
+  encoded_report operator()(const inspection::load_query& /*query*/) const {
+    return awaited_report(report_load(state));
   }
 
   encoded_report operator()(const inspection::store_query& /*query*/) const {

@@ -1,5 +1,6 @@
 #include "actors/kubelet/pod/pod_prober.hpp"
 #include "actors/framework/base/ticks.hpp"
+#include "actors/kubelet/pod/step_timers.hpp"
 #include "policies/kubelet/pod/pod_plan.hpp"
 #include "policies/kubelet/pod/termination.hpp"
 #include <algorithm>
@@ -113,6 +114,7 @@ task<> pod_prober::run_probe(std::string run_id, probe_kind kind) {
   const auto started = context_.self->clock().now();
   const auto was_frozen = [&] { return context_.ctx->paused_probes->paused_since(context_.view().uid(), started); };
   const bool skipped = was_frozen();
+  const auto timer = time_step(context_, pod_steps::probe_checks.at(static_cast<std::size_t>(kind)), job->container);
   check_outcome result;
   if (!skipped) result = co_await run_check(job->spec.what, current, job->spec.timeout);
   job = find(run_id, kind);

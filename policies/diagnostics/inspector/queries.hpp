@@ -174,6 +174,10 @@ struct requests_query : url_query {
   static constexpr std::string_view kind = "requests";
 };
 
+struct load_query : url_query {
+  static constexpr std::string_view kind = "load";
+};
+
 struct spans_query : url_query {
   static constexpr std::string_view kind = "spans";
   std::string trace{};
@@ -192,7 +196,7 @@ struct inspector_query {
       std::variant<unknown_query, actors_query, actor_query, restart_query, pause_query, resume_query, drain_query,
                    trace_query, store_query, snapshot_query, memory_query, problems_query, history_query, steps_query,
                    log_level_query, pod_failures_query, chaos_query, upgrade_query, logs_query, recordings_query,
-                   recording_query, flows_query, requests_query, spans_query, collect_spans_query>;
+                   recording_query, flows_query, requests_query, spans_query, collect_spans_query, load_query>;
 
   body_type body{};
   std::string user{}; ///< Set for a query that changes something, for the log and the Event

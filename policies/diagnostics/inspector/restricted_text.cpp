@@ -111,6 +111,14 @@ struct restricted_text_finder {
     }
   }
 
+  void operator()(const load_query& /*query*/) const {
+    for (const auto* list : {"delays", "throttled"})
+      for (auto& each : mutable_items(report, list)) {
+        const auto object = health::parse_object_path(api::string_at(each, {"object"}));
+        add(mutable_member(each, "detail"), {object ? object_permission(*object) : all_secrets_permission()});
+      }
+  }
+
   void operator()(const logs_query& /*query*/) const {
     for (auto& line : mutable_items(report, "lines")) {
       // An error can quote any object, also where the line's author has not marked it.

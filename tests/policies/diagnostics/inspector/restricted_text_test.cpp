@@ -30,6 +30,14 @@ TEST(restricted_text_test, a_step_keeps_the_reason_of_its_event) {
     EXPECT_THAT(shown, HasSubstr(part));
 }
 
+TEST(restricted_text_test, the_containers_and_images_of_a_pod_are_for_its_readers) {
+  const auto shown = report_for_shop({load_query()}, R"({"throttled": [{"object": "pods/bank/a", "detail": "marker"}],
+    "delays": [{"object": "pods/shop/a", "detail": "own"}, {"object": "pods/bank/a", "detail": "marker"},
+               {"detail": "marker"}]})");
+  EXPECT_THAT(shown, Not(HasSubstr("marker")));
+  EXPECT_THAT(shown, testing::AllOf(HasSubstr("\"own\""), HasSubstr("get pods in namespace bank")));
+}
+
 TEST(restricted_text_test, a_problem_shows_its_cause_to_the_readers_of_its_source) {
   const auto shown = report_for_shop({problems_query()}, R"({"problems": [
     {"reason": "QuorumLost", "subject": "", "cause": "no majority"},
