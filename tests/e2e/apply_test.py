@@ -2,6 +2,7 @@
 import json
 import os
 
+from diagnosis_oracle import breaks
 from harness import config_map, deployment, expect, expect_equal, expect_in, expect_not_in, manifest, pod, service, wait_for
 
 RUNS = "objects"
@@ -33,6 +34,7 @@ def test_lists_are_merged_by_their_keys(k):
     expect_equal({e["name"]: e["value"] for e in env}, {"B": "3", "FOREIGN": "kept"})
 
 
+@breaks("ScaledToZero")
 def test_ports_of_a_service_keep_what_the_server_chose(k):
     k.apply(service("front", "web", type="NodePort"))
     before = k.json("get", "svc", "front")["spec"]

@@ -10,6 +10,7 @@ import time
 
 from backup_destinations import Bucket, Directory, with_flipped_bit
 from backup_sites import EXCLUDED, FRESH, Site
+from diagnosis_oracle import breaks
 from harness import expect, expect_equal, expect_in, expect_not_in, wait_for
 from hosts import Hosts
 from long_tests import long_only
@@ -34,6 +35,7 @@ def ids(rows):
     return [row["id"] for row in rows]
 
 
+@breaks("BackupDegraded")
 def test_the_status_shows_what_can_be_restored(c):
     with site_with_share(c) as (site, share):
         helm = {"meta.helm.sh/release-name": "app", "meta.helm.sh/release-namespace": "default"}

@@ -42,6 +42,7 @@ import io
 import pathlib
 import tarfile
 
+from diagnosis_oracle import breaks
 from generated_containers import ImageArchive, add_entry
 from harness import IMAGE, container, expect_equal, expect_in, pod, run_command, wait_for
 
@@ -115,18 +116,21 @@ def test_images_and_volumes_cannot_redirect_system_directories_or_become_root(k)
         run_command([k.cluster.troupe, "image", "rm", "--data-dir", k.cluster.dir, *names])
 
 
+@breaks("FailedMount")
 def test_the_server_of_an_nfs_volume_is_no_option_of_mount(k):
     volumes = [{"name": "v", "nfs": {"server": "--fstab=/none", "path": "/table"}}]
     k.apply(pod("reader", spec={"volumes": volumes}, volumeMounts=[{"name": "v", "mountPath": "/v"}]))
     wait_for("the event", lambda: "must not start with a dash" in k.run("get", "events"))
 
 
+@breaks("FailedMount")
 def test_the_medium_of_an_empty_dir_is_no_mount_option(k):
     volumes = [{"name": "v", "emptyDir": {"medium": "HugePages-2M,uid=4242,nr_inodes=7i"}}]
     k.apply(pod("pages", spec={"volumes": volumes}, volumeMounts=[{"name": "v", "mountPath": "/v"}]))
     wait_for("the event", lambda: "unknown storage medium" in k.run("get", "events"))
 
 
+@breaks("CreateContainerConfigError")
 def test_the_kubelet_opens_no_device_that_a_pod_has_created(k):
     maker = container("busybox mknod /v/null c 1 3", "maker", volumeMounts=[{"name": "v", "mountPath": "/v"}])
     spec = {"volumes": [{"name": "v", "emptyDir": {}}], "initContainers": [maker]}
@@ -135,6 +139,7 @@ def test_the_kubelet_opens_no_device_that_a_pod_has_created(k):
     waits_with(k, "device", "not a regular file")
 
 
+@breaks("FailedGetScale")
 def test_an_autoscaler_cannot_scale_a_cluster_scoped_object(k):
     group = "boundaries.example.com"
     version = {

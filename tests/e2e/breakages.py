@@ -34,6 +34,10 @@ def app(script=SERVES, pod_spec=None, **options):
     return deployment("app", template=pod_spec, **{"command": ["sh", "-c", script], **options})
 
 
+def repeats(command):
+    return f"trap 'exit 0' TERM; while :; do {command}; sleep 3 & wait; done"
+
+
 def broken_app(expected, *others, **options):
     return Breakage(expected, [app(**options), *others])
 
@@ -173,7 +177,8 @@ WORKLOADS = {
         [("rollout", "status", "deployment/app"), ("set", "image", "deployment/app", f"main={IMAGE.upper()}")],
     ),
     "paused": broken_app("Paused", spec={"paused": True}),
-    "missing-headless-service": Breakage("NotFound.*service/peers", [as_kind("StatefulSet", app(), serviceName="peers")]),
+    "missing-headless-service": Breakage(
+        "LookupFailed.*no Service peers", [as_kind("StatefulSet", app(repeats("nc app-1.peers 80")), serviceName="peers")]),
     "job-fails": Breakage("exited with 1 .* no input", [named("batch/v1", "Job", "app", spec=job_spec("echo no input; exit 1"))]),
     "cron-job-fails": Breakage("exited with 1", [cron_job("exit 1")], [("create", "job", "once", "--from=cronjob/app")]),
     "autoscaler-without-requests": Breakage("FailedGetResourceMetric", [autoscaler("app"), app()]),
@@ -275,8 +280,9 @@ HEALTHY = {
     "finished-job": healthy(named("batch/v1", "Job", "app", spec=job_spec("true"))),
     "idle-daemon-set": healthy(SERVICE, NO_NODES),
     "future-replica": healthy(service("app", "app", selector={"statefulset.kubernetes.io/pod-name": "app-2"})),
+    "unused-service-name": healthy(as_kind("StatefulSet", app(IDLE), serviceName="peers")),
     "strict-budget": healthy(budget("app", minAvailable=1), app()),
-    "optional-lookup": healthy(pod("app", "trap 'exit 0' TERM; while :; do nslookup cache; sleep 3 & wait; done")),
+    "optional-lookup": healthy(pod("app", repeats("nslookup cache"))),
     "no-replicas": healthy(app(replicas=0)),
     "paused-after-rollout": healthy(app(), then=[("rollout", "status", "deploy/app"), ("rollout", "pause", "deploy/app")]),
     "held-update": healthy(

@@ -8,6 +8,7 @@ import shutil
 import subprocess
 from collections.abc import Callable
 
+from diagnosis_oracle import breaks
 from harness import Failure, Kubectl, Skipped, expect, run_command
 from long_tests import long_only
 
@@ -78,6 +79,7 @@ class Driver:
 
 
 def as_test(driver: Driver, name: str, last: bool) -> Callable[[Kubectl], None]:
+    @breaks(later=["ExitedWithError"])  # One of the tests leaves a pod that keeps crashing.
     def test(k: Kubectl) -> None:
         try:
             driver.run(name, k)

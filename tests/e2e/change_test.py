@@ -1,4 +1,5 @@
 """patch, label, annotate, edit, set, scale, autoscale, expose."""
+from diagnosis_oracle import breaks
 from harness import config_map, deployment, expect, expect_equal, expect_in, expect_not_in, pod, since, wait_for
 
 RUNS = "objects"
@@ -90,6 +91,7 @@ def test_set_image_env_resources(k):
     expect_in('unable to find container named "nobody"', k.fails("set", "image", "deploy/web", "nobody=x:1"))
 
 
+@breaks("NotFound")
 def test_set_account_and_selector(k):
     k.run("create", "serviceaccount", "robot")
     k.run("set", "serviceaccount", "deploy/web", "robot")
@@ -125,6 +127,7 @@ def test_scale_of_other_kinds(k):
     expect_equal(k.json("get", "sts", "sts")["spec"]["replicas"], 0)
 
 
+@breaks(later=["FailedGetResourceMetric"])
 def test_autoscale(k):
     k.run("autoscale", "deploy", "web", "--min=1", "--max=3", "--cpu-percent=70" if k.minor < 34 else "--cpu=70%")
     expect_equal(k.json("get", "hpa", "web")["spec"]["maxReplicas"], 3)

@@ -3,6 +3,7 @@
 import os
 from typing import Any
 
+from diagnosis_oracle import breaks
 from harness import Kubectl, container, expect, expect_equal, expect_in, pod, wait_for
 
 RUNS = "alone"
@@ -154,6 +155,7 @@ def test_an_ephemeral_volume_goes_with_its_pod(k: Kubectl) -> None:
     wait_for("the end of its volume", lambda: not k.names("pvc") and not k.names("pv") and not directories(k))
 
 
+@breaks("NoStorageClass")
 def test_says_what_a_pod_waits_for(k: Kubectl) -> None:
     k.apply(using("lost", "nothing"), claim("plain", storageClassName=""), using("waits", "plain"), claim("later"))
     wait_for("the scheduler's reason", lambda: 'persistentvolumeclaim "nothing" not found' in k.run("describe", "pod", "lost"))

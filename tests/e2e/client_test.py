@@ -9,6 +9,7 @@ import re
 import socket
 import threading
 
+from diagnosis_oracle import breaks
 from harness import Kubectl, config_map, deployment, expect, expect_equal, expect_in, expect_not_in, pod, run_command
 from long_tests import release_only
 from own_client import expect_same_answers, expect_same_changes, own_client, own_cluster, without_version_changes
@@ -345,6 +346,7 @@ def test_preferences_and_plugins(k: Kubectl) -> None:
         expect_equal(ours.run("say", "my-word", "a", "--b").strip(), "plugin: a --b")
 
 
+@breaks("NotFound")
 def test_reconciling(k: Kubectl) -> None:
     def manifests(verb: str, role: str, user: str) -> str:
         common = {"apiVersion": "rbac.authorization.k8s.io/v1", "metadata": {"name": "reader"}}
@@ -410,6 +412,7 @@ def test_colours_only_on_terminals(k: Kubectl) -> None:
             expect_equal("\x1b[32mActive" in shown.seen, coloured)
 
 
+@breaks("NodeAffinity")
 def test_why_and_follow(k: Kubectl) -> None:
     k.apply(pod("stuck", spec={"nodeSelector": {"no": "where"}}))
     k.run("wait", "pod/stuck", "--for=condition=PodScheduled=false")

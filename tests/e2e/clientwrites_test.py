@@ -3,6 +3,7 @@
 import json
 import pathlib
 
+from diagnosis_oracle import breaks
 from harness import Kubectl, config_map, deployment, expect_equal, expect_in, expect_not_in, pod
 from own_client import own_client
 
@@ -101,6 +102,7 @@ def test_record_and_confirmation(k: Kubectl) -> None:
     expect_in("not found", ours.fails("scale", "deploy/web", "--replicas=1"))
 
 
+@breaks("NodeAffinity")
 def test_exec_and_debug_copy(k: Kubectl) -> None:
     ours = own_client(k)
     ours.run("create", "-f", "-", stdin=pod("target", spec={"nodeSelector": {"no": "node"}}))

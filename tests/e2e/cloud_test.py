@@ -5,6 +5,7 @@ import pathlib
 import sys
 from typing import Any
 
+from diagnosis_oracle import breaks
 from fleet import Fleet
 from harness import expect, expect_equal, expect_in, service, wait_for
 from hosts import Hosts
@@ -66,6 +67,7 @@ def nodes_are_initialized(k: Any, cloud: ExampleCloud) -> None:
     expect_equal(cloud["routes"][node["spec"]["podCIDR"]]["providerID"], "example://host2")
 
 
+@breaks(later=["SyncLoadBalancerFailed"])
 def test_a_cloud_that_goes_wrong_has_everything_once_and_nothing_at_the_end(c: Any) -> None:
     with Hosts(2, disks=True) as hosts:
         cloud = ExampleCloud(hosts)

@@ -4,6 +4,7 @@ import json
 import pathlib
 import sys
 
+from diagnosis_oracle import breaks
 from fleet import Fleet, three
 from harness import config_map, expect, expect_equal, expect_in, expect_not_in, pod, service, wait_for
 from hosts import Hosts
@@ -98,6 +99,7 @@ def test_settings_and_credentials_move_with_their_components(c):
             expect_not_in(secret, log.read_text() + json.dumps(status(fleet, two)))
 
 
+@breaks("SettingsDiffer")
 def test_a_joining_host_inherits_flags_and_its_override_is_reported(c):
     with Hosts(2) as hosts:
         fleet, (one, two) = Fleet(c, hosts), hosts
@@ -124,6 +126,7 @@ def test_the_flags_of_a_sole_node_apply_only_while_they_are_given(c):
         expect_not_in("troupe: restarting", fleet.processes[host].text())
 
 
+@breaks("NotFound")
 def test_only_an_administrator_writes_the_object_and_a_lost_copy_is_replaced(c):
     with Hosts(1) as hosts:
         fleet, host = Fleet(c, hosts), hosts[0]

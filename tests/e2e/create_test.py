@@ -3,6 +3,7 @@ import base64
 import json
 import os
 
+from diagnosis_oracle import breaks
 from harness import config_map, deployment, expect, expect_equal, expect_in, expect_not_in, pod, run_command, wait_for
 
 RUNS = "objects"
@@ -54,6 +55,7 @@ def test_configmap_and_secrets(k):
     expect_equal(auths["r.example"]["username"], "u")
 
 
+@breaks(later=["SyncLoadBalancerFailed", "NoEndpoints", "NoAddress"])
 def test_services(k):
     k.run("create", "service", "clusterip", "inside", "--tcp=80:8080")
     k.run("create", "service", "clusterip", "headless", "--clusterip=None", "--tcp=80")
@@ -70,6 +72,7 @@ def test_services(k):
     expect_in("provided IP is already allocated", taken)
 
 
+@breaks(later=["NoPods"])
 def test_workloads(k):
     k.run("create", "deployment", "gen", "--image=none:1", "--replicas=2", "--port=80", "--", "sleep", "9")
     spec = k.json("get", "deploy", "gen")["spec"]
@@ -98,6 +101,7 @@ def test_accounts_and_rules(k):
     k.run("delete", "clusterrolebinding,clusterrole", f"{own}-nodes")
 
 
+@breaks("NotFound")
 def test_other_generators(k):
     own = k.namespace
     k.run("create", "namespace", f"{own}-extra")
@@ -151,6 +155,7 @@ def test_unknown_fields(k):
         expect_in('unknown field "nonsense"', warned.stderr)
 
 
+@breaks("NotSupported")
 def test_warnings(k):
     """What is accepted but is a slip, or has no effect, is told with the answer; not again when it stays."""
     web = deployment("warned", replicas=0, resources={"requests": {"memory": "100m"}}, template={"volumes": [{"name": "v", "flexVolume": {"driver": "a/b"}}]})

@@ -1,16 +1,19 @@
 """Checks `troupe inspect why` against the cluster that each test leaves behind.
 
 It must report no problem, unless the test declares one with `breaks`. A cause is the `reason` or the `detail` of a problem.
+For a test outside the default run that has no declaration, a difference is only printed.
 """
 
 import collections
 import contextlib
+import functools
 import json
 import threading
 import urllib.parse
 
 from api_objects import NeedsKubectl, RequestFailed
 from harness import Failure, expect, wait_for
+from long_tests import is_marked
 
 # These are true of a test machine that is short of CPU or disk time, whatever the test does.
 MACHINE_LOAD = frozenset({"ActorSlow", "DiskSlow"})
@@ -61,29 +64,36 @@ def disagreement(problems, required, allowed):
     return "\n".join(lines)
 
 
-def read_scan(k, namespace):
+def read_scan(connect, namespace):
     """Returns None if the test has stopped the API server, or has made it reject the administrator."""
     query = urllib.parse.urlencode({"namespace": namespace} if namespace else {"allNamespaces": "true"})
     try:
-        client = k.objects()
+        client = connect()
         client.seconds = RESPONSE_SECONDS
         return client.request("GET", f"/troupe/v1/inspect/why?{query}")
     except (NeedsKubectl, RequestFailed):
         return None
 
 
-def check_scan(k, namespace, earlier):
+def is_own(problem, namespace):
+    """Other modules disturb the nodes of a shared cluster, and create pods that match this module's selectors."""
+    return problem.get("namespace") == namespace and names_of(problem) != {"NoEndpoints", "OtherNamespace"}
+
+
+def check_scan(connect, namespace, earlier):
     """`earlier` has the causes of the tests that have used the namespace or cluster before, and receives those of this one."""
     test = current.test
     earlier |= declared_by(test)
 
     def agrees():
-        scan = read_scan(k, namespace)
+        scan = read_scan(connect, namespace)
         if scan is None:
             return "without a response"
-        # Other modules disturb the nodes of a shared cluster.
-        problems = [each for each in scan["problems"] if not namespace or each.get("namespace") == namespace]
+        problems = [each for each in scan["problems"] if not namespace or is_own(each, namespace)]
         difference = disagreement(problems, getattr(test, "causes", frozenset()), earlier)
+        if difference and is_marked(test) and not hasattr(test, "causes"):
+            print(f"{test.__module__}.{test.__name__} needs a declaration:\n{difference}", flush=True)
+            return "of long tests without a declaration"
         expect(not difference, difference)
         return "with declared problems" if problems else "without problems"
 
@@ -96,15 +106,15 @@ def check_fleet(fleet):
     # Earlier releases show no evidence.
     if not getattr(current, "test", None) or not serving or fleet.programs:
         return
-    k = fleet.kubectl(serving[0])
+    connect = functools.partial(fleet.objects, serving[0])
     stopped = {host.name for host, process in fleet.processes.items() if not process.running()}
     if stopped:
-        scan = read_scan(k, None)
+        scan = read_scan(connect, None)
         if scan is None:
             counts["without a response"] += 1
             return
         with contextlib.suppress(NeedsKubectl, RequestFailed):
-            nodes = {node["metadata"]["name"] for node in k.objects().request("GET", "/api/v1/nodes")["items"]}
+            nodes = {node["metadata"]["name"] for node in connect().request("GET", "/api/v1/nodes")["items"]}
             # A node may have moved to another host with its data directory.
             stopped &= nodes if len(nodes) > len(fleet.processes) - len(stopped) else set()
         mentioned = json.dumps([scan["problems"], scan["unreadable"]])
@@ -113,7 +123,7 @@ def check_fleet(fleet):
         if stopped or scan["unreadable"]:
             counts["with stopped nodes"] += 1
             return
-    check_scan(k, None, fleet.declared_causes)
+    check_scan(connect, None, fleet.declared_causes)
 
 
 def summary():

@@ -8,6 +8,7 @@ import signal
 import socket
 import tarfile
 
+from diagnosis_oracle import breaks
 from fleet import Fleet
 from harness import config_map, expect, expect_equal, expect_in, expect_not_in, pod, wait_for
 from hosts import Hosts
@@ -109,6 +110,7 @@ def test_pod_traffic_is_checked_without_a_registry(c):
         expect_equal(k.names("namespaces"), namespaces)
 
 
+@breaks("NodeCondition")
 def test_the_bundle_has_no_secrets(c):
     with Hosts(1) as hosts:
         host, fleet, secret = hosts[0], Fleet(c, hosts), "hunter2canary"

@@ -128,6 +128,9 @@ class Fleet:
     def kubectl(self, host, namespace="default"):
         return HostKubectl(self, host, namespace)
 
+    def objects(self, host):
+        return Objects(self.kubeconfig, None, self.hosts.outside, f"https://{host_port(host.address, API_PORT)}")
+
     def api(self, *hosts, seconds=5, **options):
         """A client that asks these hosts, the next one when one fails."""
         return Api(self.kubeconfig, self.hosts.outside, [(h.address, API_PORT) for h in hosts], seconds, **options)

@@ -3,6 +3,7 @@ import os
 import socket
 import subprocess
 
+from diagnosis_oracle import breaks
 from harness import IMAGE, Failure, expect, expect_equal, expect_in, expect_not_in, free_port, pod, run_command, wait_for
 
 RUNS = "once"
@@ -62,6 +63,7 @@ def told(k, name, words):
     wait_for(f"{words!r} of {name}", lambda: words in events_of(k, name))
 
 
+@breaks("ImagePull")
 def test_pull_policies(k):
     with k.folder() as folder, Registry(folder) as registry:
         image = registry.push(k, "team/web:1")
@@ -114,6 +116,7 @@ def test_images_are_volumes(k):
     k.run("delete", "pod", "image-volume", "--wait=false")
 
 
+@breaks("ErrImageNeverPull")
 def test_never_pull(k):
     k.apply(pod("never", image="docker.io/library/absent:1", imagePullPolicy="Never"))
     wait_for("its reason", lambda: waiting(k, "never").get("reason") == "ErrImageNeverPull")
@@ -121,6 +124,7 @@ def test_never_pull(k):
     k.run("delete", "pod", "never", "--wait=false")
 
 
+@breaks("InvalidImageName", "ImagePull")
 def test_bad_names_and_dead_registries(k):
     k.apply(pod("unreachable", image="127.0.0.1:1/none:1"), pod("odd", image="team/UPPER:1"))
     wait_for("a pull error", lambda: waiting(k, "unreachable").get("reason") in ("ErrImagePull", "ImagePullBackOff"))

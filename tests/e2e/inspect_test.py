@@ -2,6 +2,7 @@
 import json
 
 import spread
+from diagnosis_oracle import breaks
 from fleet import Fleet
 from harness import expect, expect_equal, expect_in, expect_not_in, pod, wait_for
 from hosts import Hosts
@@ -79,6 +80,7 @@ def test_actors_of_all_nodes_are_seen_from_any_control_plane_node(c):
         wait_for("a node that is not reached", lonely, 90)
 
 
+@breaks("InsufficientResources")
 def test_why_and_follow_tell_what_components_say(c):
     with Hosts(1) as hosts:
         fleet, host = Fleet(c, hosts), hosts[0]
@@ -292,6 +294,7 @@ TELL = ("apiserver", "apiserver_pool", "autopilot", "controller", "directory", "
         "scheduler", "shards", "store", "supervisor", "watch_cache")
 
 
+@breaks("NodeAffinity")
 def test_actors_of_every_kind_that_people_look_at_tell_their_state(c):
     with c.shared_node() as fleet:
         host = fleet.hosts[0]

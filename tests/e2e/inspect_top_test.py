@@ -4,6 +4,7 @@ import json
 import re
 from typing import Any
 
+from diagnosis_oracle import breaks
 from fleet import Fleet
 from harness import expect, expect_equal, expect_in, wait_for
 from hosts import Hosts
@@ -13,6 +14,7 @@ RUNS = "hosts"
 NEEDS = ("node", "token", "inspect", "chaos")
 
 
+@breaks(later=["FaultInjected"])
 def test_top_shows_a_slow_actor_and_flows_cross_a_link(c: Any) -> None:
     with Hosts(2) as hosts:
         server, worker = hosts

@@ -1,4 +1,5 @@
 """Jobs and cron jobs: completions, failures, indexes, rest, schedules."""
+from diagnosis_oracle import breaks
 from harness import expect, expect_equal, expect_in, expect_not_in, since, wait_for
 
 RUNS = "objects"
@@ -45,6 +46,7 @@ def test_runs_until_enough_pods_succeeded(k):
     wait_for("the event", lambda: "Completed" in k.run("get", "events", "--field-selector=involvedObject.name=sum"))
 
 
+@breaks("PodFailurePolicy", "ExitedWithError")
 def test_gives_up_after_its_limit(k):
     k.apply(job("broken", "3", backoffLimit=1))
     k.run("wait", "--for=condition=failed", "job/broken", UNTIL)

@@ -8,6 +8,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
+from diagnosis_oracle import breaks
 from fleet import Fleet
 from harness import expect, expect_equal, expect_in, pod, service, wait_for
 from hosts import Hosts
@@ -81,6 +82,7 @@ def holder(hosts: Any, address: str) -> Any:
     return hosts[int(known[0]["lladdr"][-2:], 16) - 1]
 
 
+@breaks("SyncLoadBalancerFailed", "NoAddress")
 def test_without_a_pool_services_get_the_addresses_of_the_nodes(c: Any) -> None:
     with Hosts(1) as hosts:
         node, client = hosts[0], hosts.outside

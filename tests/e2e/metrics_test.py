@@ -5,6 +5,7 @@ import ssl
 import urllib.error
 import urllib.request
 
+from diagnosis_oracle import breaks
 from harness import Kubectl, container, expect, expect_equal, expect_in, pod, wait_for
 
 RUNS = "once"
@@ -12,6 +13,7 @@ BUSY = "while :; do :; done"
 BOTH = ("-l", "app in (busy,calm)")
 
 
+@breaks(later=["FailedGetResourceMetric", "TooManyReplicas"])
 def test_set_up(k: Kubectl) -> None:
     # The autoscaler needs half a minute to believe what it sees: it works beside the other tests.
     resources = {"requests": {"cpu": "20m"}, "limits": {"cpu": "50m"}}

@@ -2,6 +2,7 @@
 
 import json
 
+from diagnosis_oracle import breaks
 from dns_client import resolve, resolves
 from harness import expect, expect_equal, expect_in, expect_not_in, service, wait_for
 from hosts import Hosts
@@ -75,6 +76,7 @@ def check_permissions(k):
     expect_in("Forbidden", k.fails("get", "--raw", FAILURES, "--as=joe"))
 
 
+@breaks("NotListening", later=["ServiceInOtherNamespace"])
 def test_the_diagnosis_reports_what_a_pod_could_not_reach(c):
     with Hosts(2) as hosts:
         fleet = two_nodes(c, hosts)

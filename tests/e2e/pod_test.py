@@ -1,6 +1,7 @@
 """The life of pods: init containers, probes, hooks, restarts, ends by signal and by lack of memory, environment."""
 import os
 
+from diagnosis_oracle import breaks
 from harness import IDLE, config_map, container, deployment, expect, expect_equal, expect_in, expect_not_in, pod, run_command, service, wait_for
 from oci_runtimes import runtime_class
 
@@ -16,6 +17,7 @@ def reason(k, name):
     return next(iter(state.values())).get("reason")
 
 
+@breaks("ExitedWithError")
 def test_init_containers(k):
     k.apply(pod("init", "cat /d/*", spec={
         "restartPolicy": "Never", "volumes": [{"name": "d", "emptyDir": {}}],
@@ -44,6 +46,7 @@ def test_crash_loop(k):
     k.run("delete", "pod", "crash", "--timeout=60s")
 
 
+@breaks("ExitedWithError")
 def test_restart_policies(k):
     k.apply(pod("never", "exit 1", spec={"restartPolicy": "Never"}),
             pod("on-failure", "exit 0", spec={"restartPolicy": "OnFailure"}))
@@ -52,6 +55,7 @@ def test_restart_policies(k):
     expect_in("Error", k.run("get", "pod", "never"))
 
 
+@breaks("ExitedWithError", "WrongCommand")
 def test_ends_by_signal_and_bad_command(k):
     k.apply(pod("killed", "kill -9 $$$$", spec={"restartPolicy": "Never", "shareProcessNamespace": True}),
             pod("no-program", containers=[{**container(), "command": ["/no/such/program"]}], spec={"restartPolicy": "Never"}))
@@ -60,6 +64,7 @@ def test_ends_by_signal_and_bad_command(k):
     expect_in("no such file or directory", k.run("get", "pod", "no-program", "-o", "yaml"))
 
 
+@breaks("OutOfMemory")
 def test_out_of_memory(k):
     k.apply(pod("hungry", "tail /dev/zero", resources={"limits": {"memory": "24Mi"}}, spec={"restartPolicy": "Never"}))
     wait_for("OOMKilled", lambda: reason(k, "hungry") == "OOMKilled", 120)
@@ -163,6 +168,7 @@ def test_environment(k):
     k.run("delete", "pod", "env-missing", "--wait=false")
 
 
+@breaks("ReadOnlyPath")
 def test_security_context(k):
     k.apply(pod("nobody", "id -u; id -g; touch /x && echo wrote", spec={"restartPolicy": "Never",
                 "securityContext": {"runAsUser": 65534, "runAsGroup": 65534}}, securityContext={"readOnlyRootFilesystem": True}))
@@ -196,6 +202,7 @@ def test_limits_are_cgroups(k):
     k.run("delete", "pod", "small", "--wait=false")
 
 
+@breaks("FailedCreatePodSandBox")
 def test_runtime_classes(k):
     k.apply(runtime_class("crun", "light"), runtime_class("reboot", "odd"))
     try:
@@ -214,6 +221,7 @@ def test_runtime_classes(k):
         k.run("delete", "runtimeclass", "light", "odd")
 
 
+@breaks("Evicted")
 def test_disk_limits(k):
     files, limits = {"layer": "/large", "hosts": "/etc/hosts", "message": "/dev/termination-log"}, {"ephemeral-storage": "1Mi"}
     k.apply(*(pod(name, f"head -c 3000000 /dev/zero > {path}; sleep 1000", resources={"limits": limits}) for name, path in files.items()))

@@ -1,6 +1,7 @@
 """Roles and bindings: what they give and take, what nobody can give away, and who may ask what."""
 import json
 
+from diagnosis_oracle import breaks
 from harness import config_map, expect, expect_equal, expect_in, wait_for
 
 RUNS = "objects"
@@ -83,6 +84,7 @@ def test_names_and_subresources(k):
     expect_in('cannot get resource "deployments"', clerk.fails("get", "--raw", path))
 
 
+@breaks("NotFound")
 def test_aggregated_roles_follow_those_that_they_gather(k):
     label = {f"{k.namespace}/gather": "yes"}
     whole, part = f"{k.namespace}-whole", f"{k.namespace}-part"

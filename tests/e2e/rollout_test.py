@@ -1,4 +1,5 @@
 """rollout and wait, with pods that run on hollow nodes; events."""
+from diagnosis_oracle import breaks
 from harness import config_map, deployment, expect, expect_equal, expect_in, expect_not_in, pod, since, wait_for
 
 RUNS = "objects"
@@ -57,6 +58,7 @@ def test_restart(k):
     expect_in("kubectl.kubernetes.io/restartedAt", k.run("get", "deploy", "web", "-o", "yaml"))
 
 
+@breaks("NodeAffinity")
 def test_progress_deadline(k):
     k.apply(deployment("stuck", 1, image="x:1", spec={"progressDeadlineSeconds": 2},
                        template={"nodeSelector": {"there": "is-none"}}))

@@ -260,7 +260,7 @@ class Run:
             k.objects().request("POST", "/api/v1/namespaces", {"metadata": {"name": namespace}})
         except (NeedsKubectl, RequestFailed) as e:
             return self.results.fail(f"1.{minor} {module.__name__} set-up", str(e))
-        diagnose = functools.partial(diagnosis_oracle.check_scan, k, namespace, set())
+        diagnose = functools.partial(diagnosis_oracle.check_scan, k.objects, namespace, set())
         for name, function in tests:
             self.results.run(name, function, k, context=lambda: ailments(k), final_check=diagnose)
         # The module may have stopped the cluster, which `stop` reports.

@@ -4,6 +4,7 @@ import pathlib
 import re
 import shutil
 
+from diagnosis_oracle import breaks
 from fleet import Fleet
 from harness import IDLE, expect, expect_equal, expect_in, expect_not_in, pod, wait_for
 from hosts import Hosts
@@ -46,6 +47,7 @@ def check_runtime_log_is_private(k, name):
         expect_not_in("level", message)
 
 
+@breaks("FailedCreatePodSandBox", "WrongCommand")
 def test_a_container_keeps_its_custom_runtime_when_the_handler_is_removed(c):
     with Hosts(1) as hosts:
         host, fleet = hosts[0], Fleet(c, hosts, "embedded")

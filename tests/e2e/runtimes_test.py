@@ -4,6 +4,7 @@ import os
 import pathlib
 
 import oci_runtimes
+from diagnosis_oracle import breaks
 from harness import Skipped, config_map, container, expect_equal, expect_in, expect_not_in, pod, run_command, wait_for
 
 RUNS = "once"
@@ -33,6 +34,7 @@ def test_pods_run_under_the_selected_runtime(k):
     k.run("delete", "pod", "--wait=false", *names)
 
 
+@breaks("MissingInterpreter")
 def test_a_missing_interpreter_is_logged_as_text(k):
     k.apply(config_map("script", start="#!/no/such/shell\n"))
     mounts = [{"name": "script", "mountPath": "/script"}]
@@ -52,6 +54,7 @@ def test_a_missing_interpreter_is_logged_as_text(k):
     k.run("delete", "pod", "--wait=false", *names)
 
 
+@breaks("WrongWorkingDir")
 def test_why_names_a_working_directory_that_is_a_file(k):
     for name in create_under_each_runtime(k, "file", container(workingDir="/bin/sh")):
         termination(k, name)
@@ -59,6 +62,7 @@ def test_why_names_a_working_directory_that_is_a_file(k):
         expect_in("Set workingDir to", why.stdout)
 
 
+@breaks("WrongWorkingDir")
 def test_the_working_directory_is_not_created_in_a_read_only_volume(k):
     with k.folder() as folder:
         protected, links = pathlib.Path(folder, "protected"), pathlib.Path(folder, "links")

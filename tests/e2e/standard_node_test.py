@@ -9,6 +9,7 @@ import sys
 import tempfile
 
 from csi_test import DRIVER
+from diagnosis_oracle import breaks
 from fleet import Fleet
 from harness import Skipped, config_map, expect, expect_equal, expect_in, pod, wait_for
 from hosts import Hosts
@@ -141,6 +142,7 @@ def test_down_unmounts_a_csi_volume_between_its_user_and_the_pod_that_serves_it(
         expect_equal(shell(host, f"cat {notes}/order").split(), ["app", "0"])
 
 
+@breaks("KubeletDirectoryUnavailable")
 def test_the_directory_of_another_kubelet_is_left_alone(c):
     with node(c, set_up=f"mkdir {KUBELET}; touch {KUBELET}/config.yaml") as (_, host, k):
         k.apply(mounting("agent", {"hostPath": {"path": KUBELET}}))
@@ -174,6 +176,7 @@ def test_nested_volumes_survive_an_update_and_logs_survive_a_stop(c):
         wait_for("the removal of the logs", lambda: "_job_" not in host.run("ls", f"{host.data}/logs/pods"))
 
 
+@breaks("FailedMount")
 def test_a_stalled_volume_holds_up_only_its_own_pods(c):
     if not os.path.exists("/dev/fuse"):
         raise Skipped("this kernel has no FUSE")

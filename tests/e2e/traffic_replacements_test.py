@@ -8,6 +8,7 @@ import os
 import shutil
 from typing import Any
 
+from diagnosis_oracle import breaks
 from dns_client import dns_endpoints, resolve, resolves
 from fleet import API_PORT, Fleet
 from gateway_test import definition, gateway
@@ -106,6 +107,7 @@ def expect_builtin_components(k: Any, hosts: Hosts, client: Pod) -> None:
     wait_for("the Gateway's Service", lambda: "gateway-shop" in names(k, "services"))
 
 
+@breaks("NoEndpoints")
 def test_built_in_components_release_their_objects_and_return(c: Any) -> None:
     with Hosts(1) as hosts:
         (host,), fleet = hosts, Fleet(c, hosts, "embedded")

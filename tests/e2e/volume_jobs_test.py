@@ -6,6 +6,7 @@ import pathlib
 import threading
 
 from backup_destinations import Bucket
+from diagnosis_oracle import breaks
 from harness import container, expect, expect_equal, expect_in, pod, wait_for
 from hosts import Hosts
 from long_tests import long_only
@@ -87,6 +88,7 @@ def stalled(bucket, method, text):
         released.set()
 
 
+@breaks("ClaimInUse")
 def test_a_hanging_backup_holds_up_no_other_job(c):
     with Hosts(1) as hosts:
         lab = start_lab(c, hosts, "--backup-interval", "3s")
@@ -111,6 +113,7 @@ def test_a_hanging_backup_holds_up_no_other_job(c):
         wait_for("the hooks to end", lambda: "volume_backup_hook" not in actors(lab))
 
 
+@breaks(later=["Logged", "Restarting"])
 def test_pods_and_containers_can_end_during_a_backup(c):
     with Hosts(1) as hosts:
         lab = start_lab(c, hosts)

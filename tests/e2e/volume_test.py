@@ -3,6 +3,7 @@ import base64
 import json
 import os
 
+from diagnosis_oracle import breaks
 from harness import config_map, container, expect, expect_equal, expect_in, pod, wait_for
 
 RUNS = "once"
@@ -37,6 +38,7 @@ def test_config_maps_and_secrets_change_while_the_pod_runs(k):
     k.run("delete", "pod", "reader", "--wait=false")
 
 
+@breaks(later=["FailedMount"])
 def test_a_missing_volume_holds_the_pod_back(k):
     k.apply(pod("waits", spec={"volumes": [{"name": "c", "configMap": {"name": "late"}}]}, volumeMounts=[{"name": "c", "mountPath": "/c"}]))
     wait_for("the event", lambda: 'configmap "late" not found' in k.run("get", "events"))

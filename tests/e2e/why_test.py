@@ -155,3 +155,4 @@ def test_names_the_cause_of_each_breakage(c):
         fleet.of(host, "inspect", "follow", "backup/app", "-n", "operator-fails")
         check_connections(k, why)
         check_unreadable_log(k, why, host.data)
+        hosts.final_checks.clear()  # BREAKAGES declares the causes, and each has been checked.

@@ -278,8 +278,8 @@ constexpr advice_rule advice_rules[] = {
      "Name the Service's namespace in the address: NAME.NAMESPACE.svc.cluster.local."},
     {codes::not_found, details::pod_input, depth::indirect,
      "Create it, or correct the pod template. New pods cannot start without it."},
-    {codes::not_found, details::headless_service, depth::indirect,
-     "Create that Service with clusterIP: None, or correct serviceName."},
+    // Many StatefulSets name a Service that they do not need. For the others, a failed lookup is the problem.
+    {codes::not_found, details::headless_service, depth::notice, ""},
     {codes::not_found, details::dependency, depth::cause,
      "Create the Service, or correct the URL. For another namespace, use NAME.NAMESPACE."},
     {codes::not_found, details::backend, depth::underlying,

@@ -1,7 +1,6 @@
 #include "policies/diagnostics/why/expected_states.hpp"
 #include "policies/api/documents/words.hpp"
 #include "policies/api/pod.hpp"
-#include "policies/api/selector.hpp"
 #include "policies/diagnostics/why/advice.hpp"
 #include "policies/diagnostics/why/log_errors.hpp"
 #include "policies/diagnostics/why/rules.hpp"
@@ -112,10 +111,7 @@ bool is_meant_for(corev1::service service, corev1::pod pod, const std::vector<ap
     for (const auto container : pod.spec().containers())
       resembles = resembles || container.ports().find_if(
                                    [&](auto each) { return target_port_of(port, pod) == each.container_port_(); });
-  return resembles && std::ranges::none_of(services, [&](corev1::service other) {
-           return !other.spec().selector().empty() &&
-                  api::label_selector::from_labels(other.spec().selector()).matches(pod.labels());
-         });
+  return resembles && !is_selected(pod, services);
 }
 
 /// Whether the selector names one member of a StatefulSet that has other members.

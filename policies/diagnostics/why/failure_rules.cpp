@@ -156,6 +156,9 @@ observed_reason failure_explainer::missing_service(std::string_view name, std::s
       if (is_misspelling(name, each.name()))
         return {codes::lookup_failed, lookup_text(fmt::format("{}, but it has {}", absence, each.name())),
                 "Correct the name.", is_problem(2)};
+  if (others.empty() && ns == pod_.ns() && name == pod_.spec().subdomain())
+    return {codes::lookup_failed, lookup_text(absence + ", which is the pod's subdomain"),
+            "Create that Service with clusterIP: None, or correct the StatefulSet's serviceName.", is_problem(2)};
   // A ready pod may look for a Service that it can do without.
   if (others.empty())
     return {codes::lookup_failed, lookup_text(absence),

@@ -357,8 +357,10 @@ struct reader {
         add(each.name(), each.spec().job_template().spec().template_().labels());
     if (selects && e.children.empty() && notes.find({find_type("pods"), ns, {}, selector_text(e.object), {}}) &&
         workloads_behind(e.object).empty())
-      if (const auto others = hints({find_type("pods"), {}, {}, selector_text(e.object), {}, 1}); !others.empty())
-        e.referenced.push_back(others.front());
+      for (const auto& other : hints({find_type("pods"), {}, {}, selector_text(e.object), {}, elsewhere_max}))
+        // Another copy of the application, such as one for staging, has a Service of its own.
+        if (!is_selected(other, hints({find_type(kind), std::string(corev1::pod(other).ns()), {}, {}, {}})))
+          e.referenced.push_back(other);
   }
 
   /// Returns the objects to examine below `e`. If there are too many, those with a problem come first.

@@ -72,6 +72,7 @@ void check_network_policy(findings& out);
 /// Checks that the Service has the port, which is given by name or else by number, and that its pods listen on it.
 void check_service_port(findings& out, const evidence& service, std::string_view name, std::int64_t number,
                         std::string_view detail = {}, std::string_view prefix = {});
+[[nodiscard]] bool is_selected(corev1::pod pod, std::span<const api::json::object> services);
 /// Returns the evidence of a Service below `e`, or null.
 [[nodiscard]] const evidence* find_service(const evidence& e, std::string_view ns, std::string_view name);
 /// Returns the pod's port that receives the traffic of a Service port, if it has one.

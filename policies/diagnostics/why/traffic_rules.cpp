@@ -223,6 +223,13 @@ std::optional<conclusion> listener_problem(const evidence& pod, std::int64_t por
   return out;
 }
 
+bool is_selected(corev1::pod pod, std::span<const api::json::object> services) {
+  return std::ranges::any_of(services, [&](corev1::service each) {
+    return !each.spec().selector().empty() &&
+           api::label_selector::from_labels(each.spec().selector()).matches(pod.labels());
+  });
+}
+
 const evidence* find_service(const evidence& e, std::string_view ns, std::string_view name) {
   for (const auto& each : e.below)
     if (const corev1::service service = each.object;

@@ -23,10 +23,10 @@ export function deploy(at, ns, name, replicas, pod = {}, container = {}) {
   });
 }
 
-export function expose(at, ns, name) {
+export function expose(at, ns, name, type = "ClusterIP") {
   return at.api("POST", core(ns, "services"), {
     metadata: { name },
-    spec: { selector: { app: name }, ports: [{ port: 80, targetPort: 8080 }] },
+    spec: { type, selector: { app: name }, ports: [{ port: 80, targetPort: 8080 }] },
   });
 }
 

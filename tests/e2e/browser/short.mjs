@@ -41,7 +41,8 @@ export async function pages_follow_a_cluster_that_changes(world) {
 export async function the_overview_lists_every_problem_and_a_service_its_endpoints(world) {
   const ns = await namespace(world, "diagnosed");
   await deploy(world, ns, "web", 1);
-  await Promise.all(["web", ..."abcdefghij"].map((name) => expose(world, ns, name)));
+  await expose(world, ns, "web");
+  await Promise.all([..."abcdefghij"].map((name) => expose(world, ns, name, "NodePort")));
   const [pod] = await running(world, ns, "web", 1);
   const { spec, status } = await world.api("GET", core(ns, `pods/${pod}`));
   const page = await world.open(`/?ns=${ns}`);
