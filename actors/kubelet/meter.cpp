@@ -5,6 +5,7 @@
 #include "actors/kubelet/periodic_call.hpp"
 #include "policies/framework/health/problems/volume_unresponsive.hpp"
 #include "policies/framework/metrics/exposition.hpp"
+#include "policies/framework/tracing/pod_steps.hpp"
 #include "policies/kubelet/stats/api_objects.hpp"
 #include "policies/kubelet/stats/node_pages.hpp"
 #include "policies/kubelet/stats/summary.hpp"
@@ -257,6 +258,32 @@ caf::result<std::string> meter_state::objects() {
   return answer;
 }
 
+void meter_state::observe_start(const std::string& uid) {
+  if (!tracing::is_active() || !config.machine || starts.contains(uid)) return;
+  starts.emplace(uid, traced_start{tracing::current(), {uid, config.machine().now, steady_us()}});
+  schedule_start_sample();
+}
+
+void meter_state::schedule_start_sample() {
+  const tracing::scope untraced({}, "sample_starts"); // All pods share the samples.
+  if (!starts.empty()) start_timer.start(std::chrono::milliseconds(500));
+}
+
+void meter_state::sample_starts() {
+  if (starts.empty()) return;
+  last.reset();
+  measure(detail::cpu, [this](const measured& node) {
+    if (node)
+      for (auto& [uid, start] : starts)
+        for (const auto& line : start.delays.add(*node, steady_us())) {
+          const tracing::scope traced(start.cause, tracing::pod_step::observation, tracing::category::timer);
+          tracing::set_detail(line);
+        }
+    std::erase_if(starts, [this](const auto& each) { return each.second.delays.is_over(steady_us()); });
+    schedule_start_sample();
+  });
+}
+
 namespace {
 
 api::json::object describe(const meter_state& s) {
@@ -285,6 +312,8 @@ meter_actor::behavior_type meter(meter_state::self_pointer self, environment_ptr
         s.claims[uid].erase(volume);
         if (s.claims[uid].empty()) s.claims.erase(uid);
       },
+      [&s](observe_start_atom, const std::string& uid) { s.observe_start(uid); },
+      [&s](end_start_atom, const std::string& uid) { s.starts.erase(uid); },
   };
 }
 

@@ -1,9 +1,12 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/base/timers.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include "actors/kubelet/disk.hpp"
 #include "actors/runtime/interface/client.hpp"
 #include "policies/kubelet/stats/node_stats.hpp"
+#include "policies/kubelet/stats/start_delays.hpp"
 #include "policies/kubelet/stats/throttling.hpp"
 #include "policies/kubelet/stats/wall_clock.hpp"
 #include <caf/typed_event_based_actor.hpp>
@@ -20,6 +23,8 @@ namespace troupe::actors::kubelet {
 
 using add_volume_atom = caf::atom_constant<caf::atom("add_volume")>;
 using remove_volume_atom = caf::atom_constant<caf::atom("rm_volume")>;
+using observe_start_atom = caf::atom_constant<caf::atom("obs_start")>;
+using end_start_atom = caf::atom_constant<caf::atom("end_start")>;
 
 /// Measures a node and its pods: CPU time now and then, so that it knows rates, and the rest when somebody asks.
 using meter_actor = caf::typed_actor<
@@ -30,7 +35,9 @@ using meter_actor = caf::typed_actor<
     /// A pod has mounted a PVC: the pod's UID, the volume's name, the PVC's name and the path.
     caf::reacts_to<add_volume_atom, std::string, std::string, std::string, std::string>,
     /// The pod with this UID has unmounted the volume with this name.
-    caf::reacts_to<remove_volume_atom, std::string, std::string>>;
+    caf::reacts_to<remove_volume_atom, std::string, std::string>,
+    /// Between these messages, the throttling of the pod with this UID and the host's pressure are added to the trace.
+    caf::reacts_to<observe_start_atom, std::string>, caf::reacts_to<end_start_atom, std::string>>;
 
 struct meter_config {
   std::string node;
@@ -63,6 +70,9 @@ struct meter_state {
   assemble(const runtime::inventory& all, const std::vector<runtime::container_usage>& used);
   caf::result<std::uint32_t, std::string, std::string> page(const std::string& target);
   caf::result<std::string> objects();
+  void observe_start(const std::string& uid);
+  void schedule_start_sample();
+  void sample_starts();
 
   struct mounted_claim {
     std::string volume, claim, path;
@@ -71,7 +81,13 @@ struct meter_state {
     runtime::detail wanted;
     on_measured then;
   };
+  struct traced_start {
+    tracing::context cause;
+    policies::metrics::start_delays delays;
+  };
   self_pointer self;
+  std::map<std::string, traced_start> starts; ///< By pod UID
+  actor_timer start_timer{self->core(), "sample_starts", [this] { sample_starts(); }};
   environment_ptr env;
   meter_config config;
   std::map<std::string, std::map<std::string, mounted_claim>> claims; ///< By pod UID and volume name

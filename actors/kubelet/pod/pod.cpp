@@ -3,6 +3,7 @@
 #include "actors/framework/base/gradual_start.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/kubelet/pod/pod_session.hpp"
+#include "actors/kubelet/pod/pod_trace.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/kubelet/devices/claim_health.hpp"
 #include "policies/kubelet/node/eviction.hpp"
@@ -107,6 +108,7 @@ void pod_state::sync() {
           true, "BackOff",
           fmt::format("Back-off restarting failed container {} in pod {}", wait.name, node::pod_text(*context_.pod)),
           wait.name);
+    trace_step(pod_step::restart_backoff, wait.name);
     state.waiting_reason = wait.reason;
     state.waiting_message = wait.message;
   }
@@ -194,7 +196,11 @@ void pod_state::on_source_changed() {
 void pod_state::on_runtime_event(const runtime::container_event& event) {
   // The runtime knows no cause for a container that exits by itself.
   if (context_.trace && !tracing::is_active()) {
-    tracing::resume(context_.trace, "container event", tracing::category::outside);
+    const bool is_init =
+        node::container_named(*context_.pod, event.status.config.name).kind == node::container_kind::init;
+    const char* exit_step = is_init ? pod_step::init_container : pod_step::run_container;
+    const bool has_exited = event.what == runtime::container_event::kind::exited;
+    tracing::resume(context_.trace, has_exited ? exit_step : "container event", tracing::category::outside);
     tracing::set_detail(event.status.config.name);
   }
   if (event.what != runtime::container_event::kind::broken) return containers_.on_event(event);

@@ -1,7 +1,10 @@
 #include "actors/kubelet/pod/pod_containers.hpp"
 #include "actors/framework/base/error.hpp"
+#include "actors/kubelet/pod/pod_trace.hpp"
+#include "policies/kubelet/pod/probe.hpp"
 #include "policies/kubelet/pod/termination.hpp"
 #include <algorithm>
+#include <fmt/format.h>
 #include <utility>
 
 namespace troupe::actors::kubelet {
@@ -13,6 +16,13 @@ namespace {
 constexpr api::duration hook_command_timeout = std::chrono::hours(24 * 30);
 constexpr api::duration hook_request_timeout = std::chrono::minutes(5);
 constexpr api::duration kill_backoff = std::chrono::seconds(1);
+
+/// The first check can be long after the container's start, and a trace must show what the pod waits for until then.
+void trace_first_probe(corev1::container spec) {
+  if (!tracing::is_active() || !(spec.startup_probe() || spec.readiness_probe())) return;
+  const auto kind = spec.startup_probe() ? node::probe_kind::startup : node::probe_kind::readiness;
+  trace_step(pod_step::probe, fmt::format("{} ({})", spec.name(), node::probe_name(kind)));
+}
 } // namespace
 
 void pod_containers::adopt(const std::vector<runtime::container_status>& runs) {
@@ -79,10 +89,13 @@ void pod_containers::on_running(const std::string& container, node::container_ru
   state.waiting_message.clear();
   state.hold_until = {};
   if (tracing::is_active()) tracing::milestone("container started", context_.pod->key().text() + " " + container);
-  if (state.hooked)
+  if (state.hooked) {
+    trace_step(pod_step::post_start_hook, container);
     start_task(run_post_start(container));
-  else
+  } else {
+    trace_first_probe(context_.spec_of(container));
     prober_.container_started(container);
+  }
   // A start that is still in progress syncs when it ends.
   if (!state.busy || context_.record.ending) context_.sync();
 }
@@ -163,11 +176,13 @@ task<> pod_containers::run_post_start(std::string container) {
 void pod_containers::on_post_start_done(const std::string& container, const runtime::container_id& id, bool success) {
   if (!is_running(container, id)) return; // Its exit has released the containers that waited for it.
   if (!success) {
+    tracing::set_failed();
     context_.event(true, "FailedPostStartHook", "PostStartHook failed", container);
     return stop(container, node::grace_seconds(*context_.pod), "FailedPostStartHook");
   }
   auto& state = context_.record_of(container);
   state.hooked = state.holds_next = false;
+  trace_first_probe(context_.spec_of(container));
   prober_.container_started(container);
   context_.sync();
 }
@@ -180,6 +195,8 @@ void pod_containers::stop(const std::string& container, std::int64_t grace, std:
   const auto spec = context_.spec_of(container);
   const auto hook = spec.lifecycle().pre_stop();
   if (!hook || grace <= 0) return start_task(kill_container(container, id, std::max<std::int64_t>(0, grace)));
+  const tracing::scope traced;
+  trace_step(pod_step::pre_stop_hook, container);
   if (hook.sleep()) {
     const auto delay = std::min(grace, hook.sleep().seconds());
     return context_.self->after("pre_stop_sleep", std::chrono::seconds(delay), [=, this] {
@@ -198,6 +215,7 @@ task<> pod_containers::run_pre_stop(std::string container, runtime::container_id
 }
 
 task<> pod_containers::kill_container(std::string container, runtime::container_id id, std::int64_t grace) {
+  trace_step(pod_step::stop_container, container);
   const auto stopped = co_await context_.cri().stop_container(id, static_cast<std::uint32_t>(grace)).or_error();
   if (!stopped) {
     context_.event(true, "FailedKillPod", "error killing pod: " + user_text(stopped.error()), container);

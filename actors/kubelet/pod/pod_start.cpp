@@ -16,6 +16,7 @@
 #include "actors/kubelet/pod/pod_sandbox.hpp"
 #include "actors/kubelet/pod/pod_sources.hpp"
 #include "actors/kubelet/pod/pod_termination.hpp"
+#include "actors/kubelet/pod/pod_trace.hpp"
 #include "actors/kubelet/pod/pod_volumes.hpp"
 #include "actors/kubelet/standard_directory.hpp"
 #include "policies/kubelet/pod/container_config.hpp"
@@ -49,6 +50,7 @@ bool wants_devices(const api::object& pod) {
 task<> allocate_devices(pod_context& context) {
   const auto& config = context.config();
   if (!config.devices || !wants_devices(*context.pod)) co_return;
+  trace_step(pod_step::prepare_devices);
   try {
     const auto allocating = context.request(context.kubelet, config.runtime_timeout, allocate_atom::value, context.pod);
     co_await context.abandon_on_deletion(allocating);
@@ -170,9 +172,14 @@ private:
         throw pod_sandbox::creation_failed(valid.error().message());
       if (const auto allowed = context_.ctx->ingress_ports->check(*context_.pod); !allowed)
         throw pod_sandbox::creation_failed(allowed.error().message());
+      if (const auto trace = tracing::current(); trace && !trace.sampled)
+        actors::notify(context_.ctx->meter, observe_start_atom::value, std::string(context_.pod->uid()));
       co_await allocate_devices(context_);
+      trace_step(pod_step::mount_volumes);
       co_await services_.volumes.mount();
+      if (!context_.view().spec().resource_claims().empty()) trace_step(pod_step::prepare_devices);
       co_await services_.resource_claims.prepare();
+      trace_step(pod_step::create_sandbox);
       const auto handler = co_await services_.sandbox.runtime_handler();
       co_await await_network_policies(context_);
       cancellable_ = false; // The pod must learn the ID to remove the sandbox.
@@ -183,8 +190,11 @@ private:
       co_return;
     }
 
+    trace_step(pod_step::find_image, context_.spec_of(name_).image());
     const auto sources = co_await services_.sources.read();
     const auto image = co_await services_.images.ensure(name_, sources);
+    const bool is_init = node::container_named(*context_.pod, name_).kind == node::container_kind::init;
+    trace_step(is_init ? pod_step::init_container : pod_step::start_container, name_);
     co_await resolve_inputs(sources);
     co_await find_seccomp_profile();
     add_node_settings(image);
@@ -422,6 +432,7 @@ task<> start_sandbox(pod_context& context, const start_services& services) {
     failure = thrown;
   }
   if (failure) {
+    tracing::set_failed();
     if (!failure->event_reason.empty()) context.event(true, failure->event_reason, failure->message);
     context.record.sandbox_hold_until = context.steady_now() + failure->backoff;
   }
@@ -457,6 +468,7 @@ task<> start_container(pod_context& context, const start_services& services, nod
     failure = thrown;
   }
   if (failure) {
+    tracing::set_failed();
     record.waiting_reason = failure->waiting_reason;
     record.waiting_message = failure->message;
     if (failure->backoff > api::duration::zero()) record.hold_until = context.steady_now() + failure->backoff;

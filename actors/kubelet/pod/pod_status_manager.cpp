@@ -3,6 +3,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "actors/kubelet/pod/pod_trace.hpp"
 #include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
 #include "policies/framework/controller/loop_guard.hpp"
@@ -59,6 +60,8 @@ void pod_status_manager::report() {
     observed = observe();
     actors::notify(pods_api, status_atom::value, observed);
   }
+  if (writing_ && tracing::is_active() && !ready_cause_ && is_ready(corev1::pod_status(observe()->status)))
+    ready_cause_ = tracing::current();
   if (writing_ || context_.gone) return;
   const auto phase = node::pod_phase(*context_.pod, context_.record);
   const bool ended = phase == "Succeeded" || phase == "Failed";
@@ -141,6 +144,14 @@ shared<apiserver::call> pod_status_manager::patch_call(api::json::object patch) 
 
 task<> pod_status_manager::write(shared<apiserver::call> call, std::uint64_t content, const char* milestone) {
   writing_ = true;
+  const auto ready_cause = std::exchange(ready_cause_, {});
+  if (milestone && context_.trace && !context_.record.ending) {
+    if (ready_cause && !is_ready(context_.view().status())) tracing::resume(ready_cause, "wait for status write");
+    trace_step(pod_step::report_status, milestone);
+    // Users wait for the end of a Job's pod, so its measurement continues.
+    if (!context_.belongs_to_job())
+      actors::notify(context_.ctx->meter, end_start_atom::value, std::string(context_.pod->uid()));
+  }
   const apiserver::call_timer timer(apiserver::verb::patch);
   const auto response = co_await context_.call_api(call).or_error();
   timer.finish(response ? (*response)->code : 0);

@@ -47,6 +47,8 @@ private:
   bool writing_ = false;
   bool settling_ = false;
   std::optional<api::time_point> sandbox_report_due_; ///< On the steady clock.
+  /// The step that made the pod ready during an earlier write. A trace continues from it, and not from that write.
+  tracing::context ready_cause_;
 };
 
 } // namespace troupe::actors::kubelet

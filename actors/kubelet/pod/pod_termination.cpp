@@ -2,6 +2,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/pod_failures/recorder.hpp"
+#include "actors/kubelet/pod/pod_trace.hpp"
 #include "policies/framework/health/problems/pod_cleanup_failed.hpp"
 #include "policies/kubelet/node/shutdown.hpp"
 #include "policies/kubelet/pod/termination.hpp"
@@ -56,8 +57,10 @@ task<> pod_termination::clean_up() {
   });
   bool sandbox_removed = false;
   try {
+    trace_step(pod_step::remove_sandbox);
     if (!context_.record.sandbox_id.empty()) co_await context_.cri().remove_sandbox(context_.record.sandbox_id);
     sandbox_removed = true;
+    trace_step(pod_step::remove_volumes);
     co_await volumes_.unpublish();
     if (config.disk) {
       const auto logs = config.logs_dir.empty() ? std::string() : node::log_directory(config.logs_dir, *context_.pod);
@@ -73,6 +76,7 @@ task<> pod_termination::clean_up() {
   }
   cleaned_up_ = true;
   context_.record.sandbox_ready = false;
+  trace_step(pod_step::report_status, "pod deleted");
   report_and_delete();
 }
 
