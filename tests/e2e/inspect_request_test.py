@@ -89,6 +89,15 @@ def test_a_deployment_is_traced_to_a_ready_pod_on_a_worker(c: Any) -> None:
         critical = [row for row in json.loads(applied.stdout)["rows"] if row["critical"]]
         expect({host.name for host in hosts} <= {row["node"] for row in critical}, str(critical))
         expect(any("scheduler" in row["actor"] for row in critical), str(critical))
+        trace = json.loads(applied.stdout)
+        names = [phase["name"] for phase in trace["phases"]]
+        story = ["Admitted", "Stored", "ReplicaSet created", "Pod created", "Scheduled"]
+        story += ["Container plain started", "Pod ready"]
+        expect_equal([name for name in names if name in story], story)
+        expect_equal(sum(phase["durationNs"] for phase in trace["phases"]), trace["elapsedNs"])
+        expect_in("schedule pod", request(trace["traceId"], "--expand", "scheduled").stdout)
+        expect(not trace["unchanged"], "a new Deployment is a change")
+        expect_in("changed nothing", request("--", c.kubectl, "scale", "deployment/plain", "--replicas=1").stdout)
 
         patch = '[{"op": "add", "path": "/metadata/labels", "value": {"tier": "front"}}]'
         patched = request("--timeout=0", "--", c.troupe, "kubectl", "patch", "svc/web", "--type=json", "-p", patch)
@@ -110,5 +119,6 @@ def test_a_deployment_is_traced_to_a_ready_pod_on_a_worker(c: Any) -> None:
             context = {"name": "proxied", "context": {"cluster": "proxied"}}
             proxied.write_text(json.dumps({"current-context": "proxied", "clusters": [cluster], "contexts": [context]}))
             label = [*client, "label", "svc/web", f"port{port}=yes"]
-            traced = server.run(c.troupe, "inspect", "request", "--kubeconfig", proxied, "--timeout=0", "--", *label)
+            tracer = [c.troupe, "inspect", "request", "--kubeconfig", proxied, "--timeout=0", "--expand=stored"]
+            traced = server.run(*tracer, "--", *label)
             expect_in("store write", traced)

@@ -22,6 +22,7 @@ namespace inspection = policies::inspection;
 struct request_arguments {
   std::string target; ///< A trace ID, or the first word of a command
   std::chrono::nanoseconds timeout = std::chrono::minutes(2);
+  inspection::waterfall_view view;
 };
 
 api::json::object tracing_response(api_result<api::json::object> result, const inspect_settings& s) {
@@ -35,8 +36,11 @@ std::string waterfall_path(const std::string& id, bool all) {
 }
 
 /// The waterfall has only warnings, and no trace ID, if it could not be read.
-void print_waterfall(const inspection::trace_waterfall& waterfall, const inspect_settings& s) {
-  if (s.where.format == "table") return fmt::print("{}", waterfall_text(waterfall, s.all ? 0 : terminal_columns()));
+void print_waterfall(const inspection::trace_waterfall& waterfall, const inspect_settings& s,
+                     inspection::waterfall_view view) {
+  view.steps = view.steps || s.all;
+  if (s.where.format == "table")
+    return fmt::print("{}", waterfall_text(waterfall, s.all ? 0 : terminal_columns(), view));
   if (!waterfall.trace_id.empty()) return print_document(api::encode_document(waterfall), s.where.format);
   api::json::object warnings;
   warnings["warnings"] = api::json::array(waterfall.warnings.begin(), waterfall.warnings.end());
@@ -53,14 +57,14 @@ int show_recent_requests(const inspect_settings& s) {
   return 0;
 }
 
-int show_recorded_trace(const inspect_settings& s, const std::string& id) {
+int show_recorded_trace(const inspect_settings& s, const std::string& id, const inspection::waterfall_view& view) {
   if (!inspection::read_trace_id(id))
     throw command_error(fmt::format("\"{}\" is not a trace ID of 32 hexadecimal digits. To trace a command, run: "
                                     "troupe inspect request -- COMMAND",
                                     id));
   const auto response = tracing_response(unwrap(open_inspector(s))->get(waterfall_path(id, s.all)), s);
   const auto waterfall = api::decode_document<inspection::trace_waterfall>(response);
-  print_waterfall(waterfall, s);
+  print_waterfall(waterfall, s, view);
   if (waterfall.span_count > 0) return 0;
   throw command_error("no node has this trace; it may have expired. To list traces, run: troupe inspect request");
 }
@@ -154,7 +158,7 @@ inspection::trace_waterfall await_trace(api_client& cluster, const inspect_setti
   return waterfall;
 }
 
-int trace_command(inspect_settings s, const std::vector<std::string>& command, std::chrono::nanoseconds timeout) {
+int trace_command(inspect_settings s, const std::vector<std::string>& command, const request_arguments& given) {
   if (!s.direct.empty()) throw command_error("tracing a command requires an API server: remove --direct");
   const auto from = traced_server(s.where);
   const auto server = unwrap(tools::resolve(from));
@@ -165,9 +169,9 @@ int trace_command(inspect_settings s, const std::vector<std::string>& command, s
   (void)tracing_response(cluster->get(waterfall_path(id, false)), s);
   bench::catch_signals();
   const int status = run_traced_command(command, from, server, id, s.where.format != "table");
-  const auto waterfall = await_trace(*cluster, s, id, timeout);
+  const auto waterfall = await_trace(*cluster, s, id, given.timeout);
   if (s.where.format == "table" && waterfall.span_count > 0) fmt::print("\n");
-  print_waterfall(waterfall, s);
+  print_waterfall(waterfall, s, given.view);
   if (waterfall.span_count > 0) return status;
   if (!waterfall.trace_id.empty())
     fmt::print(stderr,
@@ -180,13 +184,14 @@ int trace_command(inspect_settings s, const std::vector<std::string>& command, s
 
 /// `rest` has the words that the parser did not use, with the "--" but without the target.
 int run_request_command(const inspect_settings& s, const request_arguments& given, std::vector<std::string> rest) {
-  if (rest.empty()) return given.target.empty() ? show_recent_requests(s) : show_recorded_trace(s, given.target);
+  if (rest.empty())
+    return given.target.empty() ? show_recent_requests(s) : show_recorded_trace(s, given.target, given.view);
   if (rest.front() != "--" || given.target.empty())
     throw command_error(fmt::format("unexpected argument \"{}\". To trace a command, run: "
                                     "troupe inspect request [FLAGS] -- COMMAND",
                                     rest.front().substr(0, rest.front().find('='))));
   rest.front() = given.target;
-  return trace_command(s, rest, given.timeout);
+  return trace_command(s, rest, given);
 }
 
 } // namespace
@@ -197,13 +202,20 @@ subcommand declare_request(CLI::App& inspect, const settings_ptr& s) {
                 "  troupe inspect request -- kubectl apply -f web.yaml\n"
                 "  troupe inspect request --timeout 5m -- helm install shop ./chart\n"
                 "  troupe inspect request\n"
-                "  troupe inspect request 4bf92f3577b34da6a3ce929d0e0e4736 --all");
+                "  troupe inspect request 4bf92f3577b34da6a3ce929d0e0e4736 --expand scheduled");
   c->add_option("target", given->target,
                 "Trace ID to show, or -- and a command to trace (default: list recent traces and slow requests)");
   // A list option would split an argument in brackets, such as a JSON patch, at its commas.
   c->prefix_command();
   add_direct(c, s);
-  c->add_flag("--all", s->all, "Show every span, or every entry of the lists");
+  auto* all = c->add_flag("--all", s->all, "Show every span, or every entry of the lists");
+  auto* steps = c->add_flag("--steps", given->view.steps, "Show the main steps in one table instead of the phases");
+  c->add_option("--expand", given->view.expanded,
+                "Show the actors and messages of a phase: its number, a part of its name, or \"all\" (repeatable)")
+      ->type_name("PHASE")
+      ->allow_extra_args(false)
+      ->delimiter(',')
+      ->excludes(all, steps);
   add_unit_flag(*c, "--timeout", given->timeout, units::durations(1).or_number(units::second),
                 "How long to wait for its effects after the command exits");
   return {c, [=] { return run_request_command(*s, *given, c->remaining()); }};

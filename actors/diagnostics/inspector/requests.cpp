@@ -57,8 +57,8 @@ task<> serve_waterfall(inspector_state& state, apiserver::http_exchange_ptr x, s
   const bool all = policies::pipeline::flag({parameters.begin(), parameters.end()}, "all");
   const inspection::inspector_query query{inspection::spans_query{.trace = inspection::trace_id_text(id)}};
   const auto results = co_await state.gather(query, std::move(node), caf::timespan::zero());
-  const auto trace = align_trace(id, inspection::decode_results<inspection::collected_spans>(results));
-  respond(*x, 200, api::encode_document(build_waterfall(trace, all)));
+  auto trace = align_trace(id, inspection::decode_results<inspection::collected_spans>(results));
+  respond(*x, 200, api::encode_document(build_waterfall(std::move(trace), all)));
 }
 
 } // namespace troupe::actors::inspector

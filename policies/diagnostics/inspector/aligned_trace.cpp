@@ -1,4 +1,5 @@
 #include "policies/diagnostics/inspector/aligned_trace.hpp"
+#include "policies/framework/tracing/pod_steps.hpp"
 #include "policies/framework/tracing/traceparent.hpp"
 #include "policies/text/encoding.hpp"
 #include <fmt/format.h>
@@ -96,6 +97,20 @@ void add_node_warnings(const node_result<collected_spans>& result, aligned_trace
   }
   for (std::size_t i = 0; i < std::min(report.blocked_actors.size(), max_blocked_per_node); ++i)
     trace.blocked_actors.push_back(fmt::format("node {}: {}", node, trace_label(report.blocked_actors[i])));
+}
+
+/// Moves the latest observation of each subject from one node's spans to the trace.
+void take_observations(std::vector<aligned_span>& spans, aligned_trace& trace) {
+  const auto is_observation = [](const aligned_span& span) { return span.name == tracing::pod_step::observation; };
+  std::map<std::string, const aligned_span*> latest;
+  for (const auto& span : spans) {
+    if (!is_observation(span)) continue;
+    auto& known = latest[span.detail.substr(0, span.detail.find(": "))];
+    if (!known || known->end_ns <= span.end_ns) known = &span;
+  }
+  for (const auto& [subject, span] : latest)
+    trace.observations.push_back(span->detail);
+  std::erase_if(spans, is_observation);
 }
 
 /// Returns what the round trip of the query shows about a node's clock.
@@ -207,6 +222,7 @@ aligned_trace align_trace(tracing::trace_id id, node_results<collected_spans> re
   std::vector<clock_bounds> clocks;
   for (auto& result : results) {
     add_node_warnings(result, out);
+    take_observations(result.report.spans.items, out);
     out.now_ns = std::max(out.now_ns, result.report.round_trip.received_ns);
     clocks.push_back(initial_clock_bounds(result.report));
     const auto node = trace_label(result.name);

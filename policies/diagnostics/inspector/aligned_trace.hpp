@@ -26,6 +26,8 @@ struct aligned_trace {
   /// Describes the actors that are paused or behind with their messages.
   std::vector<std::string> blocked_actors{};
   std::vector<std::string> old_nodes{}; ///< Their release records no spans.
+  /// The latest measurements of CPU throttling and of pressure on hosts. They are not among the spans.
+  std::vector<std::string> observations{};
 };
 
 struct span_list {

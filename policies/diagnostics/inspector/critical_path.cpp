@@ -1,4 +1,5 @@
 #include "policies/diagnostics/inspector/critical_path.hpp"
+#include "policies/framework/tracing/pod_steps.hpp"
 #include "policies/framework/tracing/workload_wait.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
@@ -40,18 +41,51 @@ bool is_final_pod_milestone(std::string_view name) {
   return name == "pod ready" || name == "pod finished" || name == "pod deleted";
 }
 
+/// Returns an empty string if the trace does not wait for the pod.
+std::string_view unfinished_pod_state(const std::set<std::string_view>& reached) {
+  if (reached.contains(pod_on_old_node)) return {}; // Its next milestone would never arrive.
+  if (reached.contains(pod_unschedulable)) return "cannot be scheduled";
+  if (reached.contains("pod terminating") && !reached.contains("pod deleted")) return "is terminating";
+  if (std::ranges::any_of(reached, is_final_pod_milestone)) return {};
+  return reached.contains("pod running") ? "is still running" : "is not ready";
+}
+
 std::vector<std::string> unfinished_pods(const pod_milestones& pods) {
   std::vector<std::string> out;
-  for (const auto& [pod, reached] : pods) {
-    if (reached.contains(pod_on_old_node)) continue; // Its next milestone would never arrive.
-    if (reached.contains(pod_unschedulable))
-      out.push_back(fmt::format("pod {} cannot be scheduled", pod));
-    else if (reached.contains("pod terminating") && !reached.contains("pod deleted"))
-      out.push_back(fmt::format("pod {} is terminating", pod));
-    else if (std::ranges::none_of(reached, is_final_pod_milestone))
-      out.push_back(fmt::format("pod {} is {}", pod, reached.contains("pod running") ? "still running" : "not ready"));
-  }
+  for (const auto& [pod, reached] : pods)
+    if (const auto state = unfinished_pod_state(reached); !state.empty())
+      out.push_back(fmt::format("pod {} {}", pod, state));
   return out;
+}
+
+/// Returns the last span in the newest step of an unfinished pod, or null. Later spans, such as a controller's status
+/// update, would not show what the pod waits for.
+const aligned_span* last_step_of_unfinished_pods(const aligned_trace& trace) {
+  const auto pods = milestones_by_pod(trace);
+  std::vector<std::string_view> pod_of(trace.spans.size());
+  std::vector<std::int64_t> step_start(trace.spans.size());
+  const aligned_span* last = nullptr;
+  std::int64_t last_start = 0;
+  for (std::size_t i = 0; i < trace.spans.size(); ++i) {
+    const auto& span = trace.spans[i];
+    const bool is_scheduling = span.name == "schedule pod";
+    if (is_scheduling || span.name == "admit pod" || span.name == "pod changed")
+      pod_of[i] = std::string_view(span.detail).substr(span.detail.find('/') + 1);
+    else if (span.parent_index)
+      pod_of[i] = pod_of[*span.parent_index];
+    if (is_scheduling || std::ranges::count(tracing::pod_step::all, span.name) > 0)
+      step_start[i] = span.start_ns;
+    else if (span.parent_index)
+      step_start[i] = step_start[*span.parent_index];
+    if (span.actor_kind != "pod" && !(is_scheduling && span.failed)) continue;
+    const auto pod = pods.find(std::string(pod_of[i]));
+    if (pod == pods.end() || unfinished_pod_state(pod->second).empty()) continue;
+    if (is_scheduling && !pod->second.contains(pod_unschedulable)) continue;
+    if (last && std::pair(step_start[i], span.end_ns) < std::pair(last_start, last->end_ns)) continue;
+    last = &span;
+    last_start = step_start[i];
+  }
+  return last;
 }
 
 /// Revisions order the writes, because a slow API server can learn of its commit after a later one.
@@ -99,6 +133,7 @@ std::vector<std::string> unfinished_work(const aligned_trace& trace) {
 
 const aligned_span* end_of_critical_path(const aligned_trace& trace) {
   const bool is_complete = unfinished_work(trace).empty();
+  if (const auto* stuck = is_complete ? nullptr : last_step_of_unfinished_pods(trace)) return stuck;
   const auto rank = [&](const aligned_span& span) {
     // A timer that causes no further work is not progress.
     const bool is_work = span.wait != tracing::category::timer || !span.detail.empty() || span.failed;
@@ -118,12 +153,12 @@ const aligned_span* last_span_before(const span_timeline& spans, std::int64_t ti
   return next == spans.begin() ? nullptr : std::prev(next)->second;
 }
 
+} // namespace
+
 bool is_write_request(std::string_view detail) {
-  constexpr std::string_view verbs[] = {"create ", "update ", "patch ", "delete "};
+  constexpr std::string_view verbs[] = {"create ", "update ", "patch ", "delete ", "deletecollection "};
   return std::ranges::any_of(verbs, [&](std::string_view verb) { return detail.starts_with(verb); });
 }
-
-} // namespace
 
 std::int64_t trace_step::internal_ns() const {
   std::int64_t sum = 0;
@@ -193,7 +228,7 @@ trace_progress progress_of_trace(const aligned_trace& trace) {
     has_write = has_write || (span.name == "response sent" && !span.failed && is_write_request(span.detail));
     is_merged = is_merged || span.name == "merged";
   }
-  trace_progress out{unfinished_work(trace)};
+  trace_progress out{.pending = unfinished_work(trace), .pod_count = std::ssize(milestones_by_pod(trace))};
   // It is unknown whether a blocked actor holds work of this trace, so the wait for it is limited.
   if (has_write || !out.pending.empty()) out.warnings = trace.blocked_actors;
   if (!out.warnings.empty()) quiet = max_quiet;

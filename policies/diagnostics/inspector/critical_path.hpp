@@ -24,20 +24,24 @@ struct trace_progress {
   bool finished = false;              ///< More spans are unlikely.
   /// Show where unfinished work may be stuck.
   std::vector<std::string> warnings{};
+  std::int64_t pod_count = 0; ///< The pods that the trace has created, started or deleted
 };
 
 /// Returns the part of a span before `end_ns`. Time after the span's own end is unknown.
 [[nodiscard]] trace_step step_until(const aligned_span& span, std::int64_t end_ns);
 
 /// Returns steps that cover the time from the first request to the last milestone without overlap. While work is
-/// pending, they end at the last span instead. A gap before a request belongs to the client. A gap before a span whose
-/// parent is missing is unknown.
+/// pending, they end at the last span of an unfinished pod, or else at the last span. A gap before a request belongs to
+/// the client. A gap before a span whose parent is missing is unknown.
 [[nodiscard]] std::vector<trace_step> critical_path(const aligned_trace& trace);
 
 [[nodiscard]] trace_progress progress_of_trace(const aligned_trace& trace);
 
 /// A trace is named after its first write, or after its last request. Call this with the spans in their order.
 [[nodiscard]] bool is_better_title(const tracing::span& span, std::string_view title);
+
+/// `detail` starts with the request's verb.
+[[nodiscard]] bool is_write_request(std::string_view detail);
 
 /// Removes the C++ types from the name of a message.
 [[nodiscard]] std::string readable_step_name(std::string_view name);

@@ -1,5 +1,6 @@
 #include "policies/diagnostics/inspector/waterfall.hpp"
 #include "policies/diagnostics/inspector/critical_path.hpp"
+#include "policies/diagnostics/inspector/trace_phases.hpp"
 #include <fmt/format.h>
 #include <map>
 #include <set>
@@ -135,6 +136,34 @@ std::vector<waterfall_row> waterfall_rows(const aligned_trace& trace, step_group
   return out;
 }
 
+waterfall_phase waterfall_phase_of(const trace_phase& phase, std::int64_t origin, std::int64_t now) {
+  constexpr std::size_t max_phase_rows = 60;
+  waterfall_phase out{.name = phase.name,
+                      .object = phase.objects.empty() ? "" : phase.objects.back(),
+                      .object_count = std::ssize(phase.objects),
+                      .duration_ns = phase.duration_ns(),
+                      .failed = phase.failed,
+                      .waiting_ns =
+                          phase.unfinished ? std::max<std::int64_t>(1, now - phase.runs.back().back().end_ns) : 0};
+  std::vector<const trace_step*> steps;
+  for (const auto run : phase.runs) {
+    auto whole = row_of_steps(run, origin, true, false);
+    out.bars.push_back({whole.start_ns, whole.duration_ns, std::move(whole.segments)});
+    for (const auto& step : run)
+      steps.push_back(&step);
+  }
+  std::ranges::stable_sort(steps, std::greater(), [](const trace_step* step) {
+    return std::pair(step->span && step->span->failed, step->duration_ns());
+  });
+  out.hidden_rows = std::ssize(steps);
+  steps.resize(std::min(steps.size(), max_phase_rows));
+  out.hidden_rows -= std::ssize(steps);
+  std::ranges::sort(steps); // They point into one vector, which is in the order of the path.
+  for (const auto* step : steps)
+    out.rows.push_back(row_of_steps(step_group(step, 1), origin, true, false));
+  return out;
+}
+
 time_contributor contributor_of(const aligned_trace& trace, const trace_step& step, trace_interval interval) {
   const auto span = labels_of_step(step);
   const auto& parent = span.parent_index ? trace.spans[*span.parent_index] : span;
@@ -215,7 +244,8 @@ std::vector<category_time> category_totals_codec::read(const api::json::object& 
   return out;
 }
 
-trace_waterfall build_waterfall(const aligned_trace& trace, bool all) {
+trace_waterfall build_waterfall(aligned_trace trace, bool all) {
+  name_pod_work(trace);
   const auto steps = critical_path(trace);
   const auto progress = progress_of_trace(trace);
   trace_waterfall out{.trace_id = trace_id_text(trace.id),
@@ -227,7 +257,12 @@ trace_waterfall build_waterfall(const aligned_trace& trace, bool all) {
                       .warnings = trace.warnings,
                       .categories = category_totals(steps),
                       .rows = waterfall_rows(trace, steps, all),
-                      .contributors = largest_contributors(trace, steps)};
+                      .contributors = largest_contributors(trace, steps),
+                      .observations = trace.observations,
+                      .pod_count = progress.pod_count,
+                      .unchanged = changed_nothing(trace)};
+  for (const auto& phase : phases_of(steps, !progress.pending.empty()))
+    out.phases.push_back(waterfall_phase_of(phase, steps.front().start_ns, trace.now_ns));
   out.warnings.insert(out.warnings.end(), progress.warnings.begin(), progress.warnings.end());
   out.accounted_ns = out.elapsed_ns - out.categories[static_cast<std::size_t>(tracing::category::unknown)].duration_ns;
   out.hidden_spans = out.span_count;

@@ -66,6 +66,41 @@ struct time_contributor {
   }
 };
 
+struct phase_bar {
+  std::int64_t start_ns = 0, duration_ns = 0;
+  std::vector<category_time> segments{};
+
+  static void fields(auto& self, auto field) {
+    field("startNs", self.start_ns);
+    field("durationNs", self.duration_ns);
+    field("segments", self.segments);
+  }
+};
+
+/// A part of the critical path in Kubernetes' terms, such as "Scheduled". The phases add up to the whole path.
+struct waterfall_phase {
+  std::string name{};
+  std::string object{}; ///< The last of the `object_count` objects that it worked on
+  std::int64_t object_count = 0, duration_ns = 0;
+  bool failed = false;
+  std::int64_t waiting_ns = 0;       ///< The time since the last step of an unfinished phase, beyond `duration_ns`
+  std::vector<phase_bar> bars{};     ///< One for each time that the path enters the phase
+  std::vector<waterfall_row> rows{}; ///< One for each step, apart from the `hidden_rows` shortest
+  std::int64_t hidden_rows = 0;
+
+  static void fields(auto& self, auto field) {
+    field("name", self.name);
+    field("object", self.object);
+    field("objectCount", self.object_count);
+    field("durationNs", self.duration_ns);
+    field("failed", self.failed);
+    field("waitingNs", self.waiting_ns);
+    field("bars", self.bars);
+    field("rows", self.rows);
+    field("hiddenRows", self.hidden_rows);
+  }
+};
+
 /// The response of /troupe/v1/inspect/waterfall.
 struct trace_waterfall {
   std::string trace_id{}, title{};
@@ -77,6 +112,11 @@ struct trace_waterfall {
   std::vector<category_time> categories{}; ///< They add up to `elapsed_ns`.
   std::vector<waterfall_row> rows{};
   std::vector<time_contributor> contributors{}; ///< Largest first
+  // Older servers do not send the following fields.
+  std::vector<waterfall_phase> phases{};
+  std::vector<std::string> observations{}; ///< CPU throttling and pressure on hosts while pods started
+  std::optional<std::int64_t> pod_count{};
+  std::optional<bool> unchanged{}; ///< True if no object was written
 
   static void fields(auto& self, auto field) {
     field("traceId", self.trace_id);
@@ -91,11 +131,15 @@ struct trace_waterfall {
     field.custom("categories", self.categories, category_totals_codec());
     field("rows", self.rows);
     field("contributors", self.contributors);
+    field.omit_empty("phases", self.phases);
+    field.omit_empty("observations", self.observations);
+    field("podCount", self.pod_count);
+    field("unchanged", self.unchanged);
   }
 };
 
 /// With `all`, each span has a row. Otherwise, short steps of the critical path share rows, and only milestones,
 /// failures and slow spans are shown beside it.
-[[nodiscard]] trace_waterfall build_waterfall(const aligned_trace& trace, bool all);
+[[nodiscard]] trace_waterfall build_waterfall(aligned_trace trace, bool all);
 
 } // namespace troupe::policies::inspection

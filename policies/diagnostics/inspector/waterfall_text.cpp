@@ -4,6 +4,8 @@
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <map>
+#include <set>
+#include <span>
 
 namespace troupe::policies::inspection {
 
@@ -20,9 +22,14 @@ std::size_t scale_to_trace(std::int64_t ns, std::int64_t elapsed, std::size_t sc
   return static_cast<std::size_t>(static_cast<double>(scale) * static_cast<double>(ns) / static_cast<double>(elapsed));
 }
 
+/// Returns the first column of a bar and its length. A bar of length 0 is drawn as a mark in that column.
+std::pair<std::size_t, std::size_t> bar_columns(const auto& bar, std::int64_t elapsed, std::size_t size) {
+  const auto first = std::min(scale_to_trace(bar.start_ns, elapsed, size), size - 1);
+  return {first, std::min(scale_to_trace(bar.duration_ns, elapsed, size), size - first)};
+}
+
 std::string waterfall_bar(const waterfall_row& row, std::int64_t elapsed, std::size_t size) {
-  const auto first = std::min(scale_to_trace(row.start_ns, elapsed, size), size - 1);
-  const auto length = std::min(scale_to_trace(row.duration_ns, elapsed, size), size - first);
+  const auto [first, length] = bar_columns(row, elapsed, size);
   std::string out(first, ' ');
   if (row.milestone && length == 0) return out + "◆";
   if (length == 0) return out + (row.critical ? "▏" : "·");
@@ -65,7 +72,21 @@ std::string waterfall_table(const std::vector<waterfall_row>& rows, std::int64_t
   return rendered(table);
 }
 
-std::string critical_path_summary(const trace_waterfall& waterfall) {
+/// Cuts the lines at `columns`, unless that is 0.
+std::string indented_table(const cells& table, std::size_t indent, std::size_t columns) {
+  std::string out;
+  const auto shown = rendered(table);
+  for (auto line : text::split(shown, '\n')) {
+    if (line.empty()) continue;
+    const bool is_cut = columns > indent + 1 && indent + text::count_characters(line) > columns;
+    while (is_cut && indent + text::count_characters(line) >= columns)
+      line = text::first_bytes(line, line.size() - 1);
+    out += fmt::format("{:{}}{}{}\n", "", indent, line, is_cut ? "…" : "");
+  }
+  return out;
+}
+
+std::string critical_path_summary(const trace_waterfall& waterfall, std::size_t columns) {
   const auto percent = [&](std::int64_t ns) { return scale_to_trace(ns, waterfall.elapsed_ns, 100); };
   auto categories = waterfall.categories;
   std::ranges::stable_sort(categories, std::greater(), &category_time::duration_ns);
@@ -80,7 +101,7 @@ std::string critical_path_summary(const trace_waterfall& waterfall) {
                      trace_cell(each.category), trace_cell(each.node), trace_cell(each.actor),
                      trace_cell(each.detail)});
   }
-  return out + "\n\nLargest contributors:\n" + rendered(table);
+  return out + "\n\nLargest contributors:\n" + indented_table(table, 0, columns);
 }
 
 std::string waterfall_notes(const std::vector<std::string>& notes, std::string_view prefix) {
@@ -101,6 +122,93 @@ std::string without_middle(std::string_view cell, std::size_t limit) {
   const auto head = text::first_bytes(cell, limit / 3);
   const auto tail_start = text::first_bytes(cell, cell.size() - (limit - head.size() - 1)).size();
   return fmt::format("{}…{}", head, cell.substr(tail_start));
+}
+
+std::string padded_cell(std::string_view cell, std::size_t width) {
+  return std::string(cell) + std::string(width - std::min(width, text::count_characters(cell)), ' ');
+}
+
+std::string phase_label(const waterfall_phase& phase) {
+  auto out = trace_label(phase.name);
+  if (phase.object_count > 1) out += fmt::format(" ×{}", phase.object_count);
+  if (phase.failed) return out + " (failed)";
+  return phase.waiting_ns > 0 ? fmt::format("{} (waiting {})", out, trace_duration(phase.waiting_ns)) : out;
+}
+
+std::string phase_bars(const waterfall_phase& phase, std::int64_t elapsed, std::size_t size) {
+  std::vector<std::string_view> columns;
+  for (const auto& bar : phase.bars) {
+    const auto [first, length] = bar_columns(bar, elapsed, size);
+    columns.resize(std::max(columns.size(), first + std::max<std::size_t>(length, 1)), " ");
+    if (columns[first] == " ") columns[first] = "▏";
+    std::ranges::fill(std::span(columns).subspan(first, length), "█");
+  }
+  return text::join(columns, "");
+}
+
+std::string steps_text(const std::vector<waterfall_row>& rows, std::size_t indent, std::size_t columns) {
+  cells table{{"START", "TIME", "MOSTLY", "NODE", "ACTOR", "STEP"}};
+  for (const auto& row : rows) {
+    const auto actor = trace_cell(row.actor);
+    table.push_back({trace_duration(row.start_ns), trace_duration(row.duration_ns), largest_segment(row),
+                     trace_cell(row.node), columns == 0 ? actor : short_name(actor, 22), waterfall_step_text(row)});
+  }
+  return indented_table(table, indent, columns);
+}
+
+bool selects_phase(std::string_view selector, const waterfall_phase& phase, std::size_t index) {
+  if (const auto number = text::parse_integer<std::size_t>(selector)) return *number == index + 1;
+  return selector == "all" || text::lower(phase.name).find(text::lower(selector)) != std::string::npos;
+}
+
+std::string phases_table(const trace_waterfall& waterfall, std::size_t columns, const waterfall_view& view) {
+  constexpr std::size_t usual_width = 100, min_width = 40, fixed_width = 11;
+  const auto width = columns == 0 ? usual_width : std::max(columns, min_width);
+  std::size_t label_width = 5;
+  for (const auto& phase : waterfall.phases)
+    label_width = std::max(label_width, text::count_characters(phase_label(phase)));
+  label_width = std::min(label_width, width * 2 / 5);
+  const auto size = width - label_width - fixed_width;
+  const auto line = [&](std::string_view number, std::string_view label, std::string_view time, std::string_view bars) {
+    return fmt::format("{:>2} {} {:>5}  {}\n", number, padded_cell(without_middle(label, label_width), label_width),
+                       time, bars);
+  };
+  auto out = line("", "PHASE", "TIME", fmt::format("0{:>{}}", trace_duration(waterfall.elapsed_ns), size - 1));
+  std::set<std::string_view> unused(view.expanded.begin(), view.expanded.end());
+  for (std::size_t i = 0; i < waterfall.phases.size(); ++i) {
+    const auto& phase = waterfall.phases[i];
+    out += line(std::to_string(i + 1), phase_label(phase), trace_duration(phase.duration_ns),
+                phase_bars(phase, waterfall.elapsed_ns, size));
+    const auto selects = [&](std::string_view selector) { return selects_phase(selector, phase, i); };
+    if (std::ranges::none_of(view.expanded, selects)) continue;
+    std::erase_if(unused, selects);
+    out += steps_text(phase.rows, 5, columns);
+    if (phase.hidden_rows > 0) out += fmt::format("     {} shorter steps are hidden; use --all.\n", phase.hidden_rows);
+  }
+  for (const auto selector : unused)
+    out += fmt::format("No phase matches --expand {}.\n", trace_label(selector));
+  return out;
+}
+
+std::string phases_text(const trace_waterfall& waterfall, std::size_t columns, const waterfall_view& view) {
+  auto out = phases_table(waterfall, columns, view) + "\n" + waterfall_notes(waterfall.observations, "Observed");
+  if (const auto pods = waterfall.pod_count.value_or(0); pods > 1)
+    out += fmt::format("The command affected {} pods. The phases follow the last to finish.\n", pods);
+  out += fmt::format("Details: troupe inspect request {} --expand N\n", trace_label(waterfall.trace_id));
+  auto beside = waterfall.rows;
+  std::erase_if(beside, [](const waterfall_row& row) { return row.critical || (row.milestone && !row.failed); });
+  if (!beside.empty()) out += "\nSlow or failed steps outside these phases:\n" + steps_text(beside, 0, columns);
+  return out;
+}
+
+std::string flat_steps_text(const trace_waterfall& waterfall, std::size_t columns) {
+  auto out = waterfall_table(waterfall.rows, waterfall.elapsed_ns, columns) +
+             "\n* critical path  ░ other work  ◆ milestone  (+N) shorter steps in the same row\n" +
+             waterfall_notes(waterfall.observations, "Observed");
+  if (waterfall.span_count > std::ssize(waterfall.rows))
+    out += fmt::format("All {} spans: troupe inspect request {} --all\n", waterfall.span_count,
+                       trace_label(waterfall.trace_id));
+  return out;
 }
 
 /// Drops minor columns, then shortens the longest cells. A trace ID stays whole, because users copy it.
@@ -140,18 +248,16 @@ std::string newest_rows_text(cells table, const rows_by_age& rows, bool all, std
 
 } // namespace
 
-std::string waterfall_text(const trace_waterfall& waterfall, std::size_t columns) {
+std::string waterfall_text(const trace_waterfall& waterfall, std::size_t columns, const waterfall_view& view) {
   auto notes = waterfall_notes(waterfall.pending, "Unfinished");
   if (!notes.empty()) notes += "To find the cause, run: troupe inspect why -A\n";
   notes += waterfall_notes(waterfall.warnings, "Warning");
   if (waterfall.rows.empty()) return notes;
-  const auto id = trace_label(waterfall.trace_id);
-  auto out = fmt::format(
-      "Trace {}: {}\n\n{}\n* critical path  ░ other work  ◆ milestone  (+N) shorter steps in the same row\n", id,
-      trace_label(waterfall.title), waterfall_table(waterfall.rows, waterfall.elapsed_ns, columns));
-  if (waterfall.span_count > std::ssize(waterfall.rows))
-    out += fmt::format("All {} spans: troupe inspect request {} --all\n", waterfall.span_count, id);
-  return fmt::format("{}\n{}{}{}", out, critical_path_summary(waterfall), notes.empty() ? "" : "\n", notes);
+  auto out = fmt::format("Trace {}: {}\n", trace_label(waterfall.trace_id), trace_label(waterfall.title));
+  if (waterfall.unchanged.value_or(false)) out += "The command changed nothing: no object was written.\n";
+  const bool is_flat = view.steps || waterfall.phases.empty(); // An older server sends no phases.
+  out += "\n" + (is_flat ? flat_steps_text(waterfall, columns) : phases_text(waterfall, columns, view));
+  return fmt::format("{}\n{}{}{}", out, critical_path_summary(waterfall, columns), notes.empty() ? "" : "\n", notes);
 }
 
 std::string recent_requests_text(const node_results<requests_report>& results, bool all, std::size_t columns) {

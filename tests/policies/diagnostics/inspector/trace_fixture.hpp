@@ -27,6 +27,15 @@ struct trace_builder {
     return trace.spans.emplace_back(std::move(span));
   }
 
+  aligned_span& step(const std::string& actor, const std::string& name, const std::string& detail = "",
+                     std::int64_t wait_ms = 0, tracing::category wait = tracing::category::queue) {
+    auto& span = add("a", actor, wait_ms, wait);
+    span.actor_kind = actor;
+    span.name = name;
+    span.detail = detail;
+    return span;
+  }
+
   void milestone(const std::string& name, const std::string& detail) {
     auto& span = add("a", "reporter");
     span.name = name;
