@@ -203,8 +203,17 @@ export async function a_traced_create_opens_its_waterfall(world) {
   await page.getByLabel("Name", { exact: true }).fill("web");
   await page.getByLabel("Image").fill(image);
   await press(page, "Create");
-  await sees(page.locator(".waterfall"), "pod scheduled");
-  await sees(page.locator(".waterfall .critical"), "pod ready");
+  const phase = (name) => page.locator(".waterfall details", { has: page.locator("summary", { hasText: name }) });
+  await phase("Pod ready").waitFor();
+  assert.equal(await phase("Scheduled").locator(".step").count(), 0);
+  await phase("Scheduled").locator("summary").press("Enter");
+  await phase("Scheduled").getByRole("link", { name: "scheduler" }).first().waitFor();
+  const [row, track] = await Promise.all(
+    ["summary", "summary .track"].map((part) => phase("Pod ready").locator(part).boundingBox()),
+  );
+  assert.ok(track.width > row.width / 2);
+  await page.getByLabel("Show all").check();
+  await sees(page.locator(".waterfall > .critical"), "store write");
   const { hash } = new URL(page.url());
   await go(page, "/requests");
   await page.locator(`a[href="${hash}"]`).first().waitFor();

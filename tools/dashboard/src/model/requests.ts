@@ -27,6 +27,21 @@ export interface Step {
   segments: Segment[];
 }
 
+export type Bar = Pick<Step, "startNs" | "durationNs" | "segments">;
+
+export interface Phase {
+  name: string;
+  object: string;
+  objectCount: number;
+  durationNs: number;
+  failed: boolean;
+  /** The time since the last step of an unfinished phase. */
+  waitingNs: number;
+  bars: Bar[];
+  rows: Step[];
+  hiddenRows: number;
+}
+
 export interface Waterfall {
   title: string;
   elapsedNs: number;
@@ -38,6 +53,11 @@ export interface Waterfall {
   categories: Record<string, number>;
   rows: Step[];
   contributors: (Segment & Pick<Step, "node" | "actor" | "actorId" | "detail">)[];
+  /** An older server sends none of the following. */
+  phases?: Phase[];
+  observations?: string[];
+  podCount?: number;
+  unchanged?: boolean;
 }
 
 /** Steps outside the critical path can begin before it and end after it. */

@@ -1,7 +1,8 @@
 import { useRef, useState } from "preact/hooks";
 import { get } from "../api/http";
 import { inspectPath } from "../api/inspect";
-import { categories, categoryOf, timeAxis, type Segment, type Step, type Waterfall } from "../model/requests";
+import { categories, categoryOf, timeAxis } from "../model/requests";
+import type { Bar, Phase, Segment, Step, Waterfall } from "../model/requests";
 import { Awaited, Badge, Check, Head, Note, Panel } from "../parts/blocks";
 import { CappedTable, useCapped } from "../parts/capped";
 import { ActorLink } from "../parts/inspection";
@@ -23,22 +24,24 @@ function Segments({ all }: { all: Segment[] }) {
   );
 }
 
-function CriticalPath({ trace }: { trace: Waterfall }) {
+function Legend({ trace }: { trace: Waterfall }) {
   const totals = categories
     .map((category) => ({ category, durationNs: trace.categories[category] ?? 0 }))
     .filter(({ durationNs }) => durationNs > 0);
   return (
+    <ul class="legend padded">
+      {totals.map((each) => (
+        <li key={each.category}>
+          <i data-category={each.category} /> {describe(each)}
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function Contributors({ trace }: { trace: Waterfall }) {
+  return (
     <Panel title={t("criticalPath")} aside={<b>{nanoseconds(trace.elapsedNs)}</b>}>
-      <div class="padded stack">
-        <Segments all={totals} />
-        <ul class="legend">
-          {totals.map((each) => (
-            <li key={each.category}>
-              <i data-category={each.category} /> {describe(each)}
-            </li>
-          ))}
-        </ul>
-      </div>
       <CappedTable most={3} columns={[t("timeSpent"), t("actor"), t("step")]}>
         {trace.contributors.map((each, at) => (
           <tr key={at} class="stacking">
@@ -55,42 +58,129 @@ function CriticalPath({ trace }: { trace: Waterfall }) {
   );
 }
 
+type Axis = ReturnType<typeof timeAxis>;
+
+function Ruler({ axis, title }: { axis: Axis; title: string }) {
+  return (
+    <li class="row" aria-hidden="true">
+      <small>{title}</small>
+      <div class="axis">
+        {[0, 0.25, 0.5, 0.75, 1].map((at) => (
+          <small key={at}>{nanoseconds(at * axis.lengthNs)}</small>
+        ))}
+      </div>
+    </li>
+  );
+}
+
+function Track({ bars, axis }: { bars: Bar[]; axis: Axis }) {
+  const share = (ns: number) => `${(100 * ns) / axis.lengthNs}%`;
+  return (
+    <span class="track">
+      {bars.map((bar, at) => (
+        <span key={at} style={{ marginLeft: share(bar.startNs - axis.startNs), width: share(bar.durationNs) }}>
+          <Segments all={bar.segments} />
+        </span>
+      ))}
+    </span>
+  );
+}
+
+function StepRow({ step, axis }: { step: Step; axis: Axis }) {
+  return (
+    <li class={step.critical ? "row step critical" : "row step"}>
+      <div>
+        {step.milestone ? <b>◆ {step.name}</b> : step.name} <span class="faint">{step.detail}</span>{" "}
+        {step.failed && <Badge text={t("failedRequests")} tone="bad" />}{" "}
+        <small>
+          <ActorLink node={step.node} id={step.actorId} name={step.actor} />
+          {step.otherActors?.map((name) => `, ${name}`)}
+          {step.node && ` · ${step.node}`}
+          <span class="hidden">
+            +{nanoseconds(step.startNs - axis.startNs)} {step.critical && t("criticalPath")}
+          </span>
+        </small>
+      </div>
+      <Track bars={[step]} axis={axis} />
+      <span>{nanoseconds(step.durationNs)}</span>
+    </li>
+  );
+}
+
 function Steps({ steps }: { steps: Step[] }) {
   const [shown, more] = useCapped(steps, 200);
-  const { startNs, lengthNs } = timeAxis(steps);
-  const share = (ns: number) => `${(100 * ns) / lengthNs}%`;
+  const axis = timeAxis(steps);
   return (
     <>
       <ol class="waterfall">
-        <li aria-hidden="true">
-          <small>{t("waterfallHint")}</small>
-          <div class="axis">
-            {[0, 0.5, 1].map((at) => (
-              <small key={at}>{nanoseconds(at * lengthNs)}</small>
-            ))}
-          </div>
-        </li>
+        <Ruler axis={axis} title={t("waterfallHint")} />
         {shown.map((step, at) => (
-          <li key={at} class={step.critical ? "critical" : ""}>
-            <div>
-              {step.milestone ? <b>◆ {step.name}</b> : step.name} <span class="faint">{step.detail}</span>{" "}
-              {step.failed && <Badge text={t("failedRequests")} tone="bad" />}
-              <small>
-                <ActorLink node={step.node} id={step.actorId} name={step.actor} />
-                {step.otherActors?.map((name) => `, ${name}`)} · {step.node} · +{nanoseconds(step.startNs - startNs)}
-                {step.critical && <span class="hidden">{t("criticalPath")}</span>}
-              </small>
-            </div>
-            <div class="track">
-              <div style={{ marginLeft: share(step.startNs - startNs), width: share(step.durationNs) }}>
-                <Segments all={step.segments} />
-              </div>
-            </div>
-            <span>{nanoseconds(step.durationNs)}</span>
-          </li>
+          <StepRow key={at} step={step} axis={axis} />
         ))}
       </ol>
       {more}
+    </>
+  );
+}
+
+function PhaseRow({ phase, axis }: { phase: Phase; axis: Axis }) {
+  const [open, setOpen] = useState(false);
+  return (
+    <li>
+      <details onToggle={(event) => setOpen(event.currentTarget.open)}>
+        <summary class="row">
+          <span title={phase.object}>
+            {phase.name} {phase.objectCount > 1 && <span class="faint">×{phase.objectCount}</span>}{" "}
+            {phase.failed && <Badge text={t("failedRequests")} tone="bad" />}
+            {phase.waitingNs > 0 && <Badge text={t("phaseWaiting", nanoseconds(phase.waitingNs))} tone="busy" />}
+          </span>
+          <Track bars={phase.bars} axis={axis} />
+          <span>{nanoseconds(phase.durationNs)}</span>
+        </summary>
+        {open && (
+          <ol>
+            {phase.rows.map((step, at) => (
+              <StepRow key={at} step={step} axis={axis} />
+            ))}
+          </ol>
+        )}
+        {open && phase.hiddenRows > 0 && <Note>{t("hiddenSpans", phase.hiddenRows)}</Note>}
+      </details>
+    </li>
+  );
+}
+
+function Phases({ phases, podCount }: { phases: Phase[]; podCount: number }) {
+  const axis = timeAxis(phases.flatMap((phase) => phase.bars));
+  return (
+    <>
+      <ol class="waterfall">
+        <Ruler axis={axis} title={t("phasesHint")} />
+        {phases.map((phase) => (
+          <PhaseRow key={phase.name} phase={phase} axis={axis} />
+        ))}
+      </ol>
+      {podCount > 1 && <Note>{t("phasesOfPods", podCount)}</Note>}
+    </>
+  );
+}
+
+function Timeline({ trace, all, setAll }: { trace: Waterfall; all: boolean; setAll: (all: boolean) => void }) {
+  const phases = all ? undefined : trace.phases;
+  const beside = trace.rows.filter((step) => !step.critical && (step.failed || !step.milestone));
+  return (
+    <>
+      <Panel title={t("waterfall")} aside={<Check label={t("allSpans", trace.spanCount)} on={all} change={setAll} />}>
+        {phases ? <Phases phases={phases} podCount={trace.podCount ?? 0} /> : <Steps steps={trace.rows} />}
+        {!phases && trace.hiddenSpans > 0 && <Note>{t("hiddenSpans", trace.hiddenSpans)}</Note>}
+        <Legend trace={trace} />
+      </Panel>
+      <Contributors trace={trace} />
+      {phases && beside.length > 0 && (
+        <Panel title={t("besidePhases")}>
+          <Steps steps={beside} />
+        </Panel>
+      )}
     </>
   );
 }
@@ -112,7 +202,10 @@ export function WaterfallPage({ id }: { id: string }) {
   const [all, setAll] = useState(false);
   const answer = useWaterfall(id, all);
   const trace = answer.value;
-  const [notes, moreNotes] = useCapped(trace ? [...trace.warnings, ...trace.pending] : [], 3);
+  const [notes, moreNotes] = useCapped(
+    trace ? [...trace.warnings, ...trace.pending, ...(trace.observations ?? [])] : [],
+    3,
+  );
   const above = (
     <>
       <a href={link(["requests"])}>{t("apiRequests")}</a> · <span class="names">{id}</span>
@@ -127,6 +220,7 @@ export function WaterfallPage({ id }: { id: string }) {
       </Head>
       {answer.code === 404 ? <Note>{t("oldServer")}</Note> : (!trace || answer.problem) && <Awaited answer={answer} />}
       {trace?.expired && <p class="callout">{t("traceExpired")}</p>}
+      {trace?.unchanged && <p class="callout">{t("changedNothing")}</p>}
       {notes.length > 0 && (
         <div class="callout busy">
           {notes.map((note) => (
@@ -135,18 +229,7 @@ export function WaterfallPage({ id }: { id: string }) {
           {moreNotes}
         </div>
       )}
-      {trace && trace.spanCount > 0 && (
-        <>
-          <CriticalPath trace={trace} />
-          <Panel
-            title={t("waterfall")}
-            aside={<Check label={t("allSpans", trace.spanCount)} on={all} change={setAll} />}
-          >
-            <Steps steps={trace.rows} />
-            {trace.hiddenSpans > 0 && <Note>{t("hiddenSpans", trace.hiddenSpans)}</Note>}
-          </Panel>
-        </>
-      )}
+      {trace && trace.spanCount > 0 && <Timeline trace={trace} all={all} setAll={setAll} />}
     </div>
   );
 }
