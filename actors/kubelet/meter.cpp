@@ -7,6 +7,7 @@
 #include "policies/framework/metrics/exposition.hpp"
 #include "policies/framework/tracing/pod_steps.hpp"
 #include "policies/kubelet/stats/api_objects.hpp"
+#include "policies/kubelet/stats/cpu_load.hpp"
 #include "policies/kubelet/stats/node_pages.hpp"
 #include "policies/kubelet/stats/summary.hpp"
 #include <algorithm>
@@ -74,6 +75,7 @@ task<> meter_state::collect() {
     clock_was_set();
     const auto used = co_await cri().stats(wanted);
     result = assemble(*all, *used);
+    if (config.machine) co_await oom_kills.update(cri(), health::reporter(*self), *result, steady_us());
     if (wanted >= detail::all) {
       co_await add_images(*result);
       co_await add_volumes(*result);
@@ -229,6 +231,10 @@ caf::result<std::uint32_t, std::string, std::string> meter_state::page(const std
   } else if (path == "/throttling") {
     type = "application/json";
     write = [this](const measures::node_stats&) { return api::json::serialize(throttling.document()); };
+    wanted = detail::cpu;
+  } else if (path == policies::inspection::cpu_load_path) {
+    type = "application/json";
+    write = [this](auto& n) { return api::json::serialize(api::encode_document(cpu_load_of(n, throttling))); };
     wanted = detail::cpu;
   } else if (path == "/metrics") {
     if (claims.empty()) return {std::uint32_t{200}, std::move(type), std::string()};

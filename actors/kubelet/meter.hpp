@@ -4,6 +4,7 @@
 #include "actors/framework/base/timers.hpp"
 #include "actors/framework/base/tracing.hpp"
 #include "actors/kubelet/disk.hpp"
+#include "actors/kubelet/oom_reporter.hpp"
 #include "actors/runtime/interface/client.hpp"
 #include "policies/kubelet/stats/node_stats.hpp"
 #include "policies/kubelet/stats/start_delays.hpp"
@@ -95,6 +96,7 @@ struct meter_state {
   policies::metrics::cpu_rates rates; ///< by the steady clock
   policies::metrics::throttling_tracker throttling;
   policies::metrics::wall_clock wall;
+  oom_reporter oom_kills;
   std::vector<question> waiting;
   bool busy = false;
   measured last;

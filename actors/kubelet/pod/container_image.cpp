@@ -3,6 +3,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
 #include "actors/kubelet/pod/pod_trace.hpp"
+#include "actors/kubelet/pod/step_timers.hpp"
 #include "net/registry/digest.hpp"
 #include "policies/api/image_reference.hpp"
 #include "policies/api/views/authentication_v1.hpp"
@@ -205,6 +206,7 @@ private:
     if (!needs_image(context_, container_, image_.name)) throw task_cancelled();
     context_.event(false, "Pulling", node::pulling_text(image_.name), container_);
     trace_step(pod_step::pull_image, image_.name);
+    const auto timer = time_step(context_, pod_steps::pull, container_, image_.name);
     const auto requested = context_.now();
     const auto while_pulling = std::make_shared<const pull_order>(*order);
     start_task(report_pull_progress(context_, container_, while_pulling));

@@ -95,6 +95,7 @@ void pod_state::sync() {
   if (context_.trace) context_.trace = tracing::current();
   if (context_.pod->deleting() || context_.gone) context_.record.ending = true;
   if (!context_.record.ending) eviction_.check_deadline();
+  waits_.update(context_);
   images_.cancel_unneeded_pulls();
   if (context_.record.ending) return termination_.sync();
   images_.show_pull_backoffs();

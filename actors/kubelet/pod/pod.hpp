@@ -14,6 +14,7 @@
 #include "actors/kubelet/pod/pod_status_manager.hpp"
 #include "actors/kubelet/pod/pod_termination.hpp"
 #include "actors/kubelet/pod/pod_volumes.hpp"
+#include "actors/kubelet/pod/step_timers.hpp"
 #include <optional>
 #include <string>
 #include <vector>
@@ -59,6 +60,7 @@ private:
   pod_resource_claims resource_claims_{context_, sandbox_};
   pod_resizer resizer_{context_, containers_};
   pod_eviction eviction_{context_};
+  wait_timers waits_;
   pod_status_manager status_;
   pod_termination termination_{context_, containers_, volumes_, resource_claims_, status_};
   const start_services services_{volumes_, resource_claims_, sandbox_, eviction_,

@@ -1,6 +1,7 @@
 #include "actors/kubelet/pod/pod_containers.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/kubelet/pod/pod_trace.hpp"
+#include "actors/kubelet/pod/step_timers.hpp"
 #include "policies/kubelet/pod/probe.hpp"
 #include "policies/kubelet/pod/termination.hpp"
 #include <algorithm>
@@ -199,9 +200,11 @@ void pod_containers::stop(const std::string& container, std::int64_t grace, std:
   trace_step(pod_step::pre_stop_hook, container);
   if (hook.sleep()) {
     const auto delay = std::min(grace, hook.sleep().seconds());
-    return context_.self->after("pre_stop_sleep", std::chrono::seconds(delay), [=, this] {
-      start_task(kill_container(container, id, std::max<std::int64_t>(2, grace - delay)));
-    });
+    const auto timer = time_step(context_, pod_steps::pre_stop, container);
+    return context_.self->after("pre_stop_sleep", std::chrono::seconds(delay),
+                                [this, container, id, grace, delay, timer] {
+                                  start_task(kill_container(container, id, std::max<std::int64_t>(2, grace - delay)));
+                                });
   }
   start_task(run_pre_stop(container, id, node::hook_check(hook, spec), grace));
 }
@@ -209,7 +212,9 @@ void pod_containers::stop(const std::string& container, std::int64_t grace, std:
 task<> pod_containers::run_pre_stop(std::string container, runtime::container_id id, node::check hook,
                                     std::int64_t grace) {
   const auto started = context_.now();
+  auto timer = time_step(context_, pod_steps::pre_stop, container);
   const auto result = co_await prober_.run_check(hook, id.value, std::chrono::seconds(grace));
+  timer.reset();
   if (!result.success) context_.event(true, "FailedPreStopHook", "PreStopHook failed", container);
   co_await kill_container(container, id, node::stop_grace(grace, context_.now() - started));
 }
