@@ -1,4 +1,5 @@
 #include "actors/framework/health/reporter.hpp"
+#include "actors/framework/base/system_state.hpp"
 #include "actors/framework/metrics/instruments.hpp"
 #include "policies/framework/health/problem_origin.hpp"
 #include "policies/framework/health/problem_table.hpp"
@@ -30,24 +31,9 @@ struct board {
   std::map<std::pair<std::string_view, std::string>, std::shared_ptr<metrics::cell>> cells;
 };
 
-/// Guards all boards. It is recursive, because attaching to an actor that has stopped calls back at once.
 std::recursive_mutex boards_mutex;
 
-/// A simulation has many systems in one process. CAF's configuration server lives as long as its system.
-std::shared_ptr<board> board_of(caf::actor_system& system) {
-  static auto* const boards = new std::map<const void*, std::shared_ptr<board>>(); // Actors can outlive statics.
-  auto* const anchor = system.config_serv().get();
-  if (!anchor) return std::make_shared<board>();
-  if (const auto found = boards->find(anchor); found != boards->end()) return found->second;
-  auto created = (*boards)[anchor] = std::make_shared<board>();
-  created->clock = &system.clock();
-  anchor->get()->attach_functor([anchor, created] {
-    const std::scoped_lock lock(boards_mutex);
-    created->clock = nullptr;
-    boards->erase(anchor);
-  });
-  return created;
-}
+std::shared_ptr<board> board_of(caf::actor_system& system) { return system_state<board>(system, boards_mutex); }
 
 void log_problem(std::string_view event, std::string_view actor, const problem_text& found) {
   spdlog::log(found.warning ? spdlog::level::warn : spdlog::level::err,

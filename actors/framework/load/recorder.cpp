@@ -1,8 +1,5 @@
 #include "actors/framework/load/recorder.hpp"
-#include <caf/abstract_actor.hpp>
-#include <caf/actor_clock.hpp>
-#include <caf/actor_system.hpp>
-#include <mutex>
+#include "actors/framework/base/system_state.hpp"
 
 namespace troupe::actors {
 
@@ -14,23 +11,10 @@ struct load_records {
   policies::inspection::pod_delay_table pods;
 };
 
-/// Guards all records. It is recursive, because attaching to an actor that has stopped calls back at once.
 std::recursive_mutex load_mutex;
 
-/// A simulation has many actor systems in one process. CAF's configuration server lives as long as its system.
 std::shared_ptr<load_records> load_records_of(caf::actor_system& system) {
-  static auto* const all = new std::map<const void*, std::shared_ptr<load_records>>(); // Actors can outlive statics.
-  auto* const anchor = system.config_serv().get();
-  if (!anchor) return std::make_shared<load_records>();
-  if (const auto found = all->find(anchor); found != all->end()) return found->second;
-  auto created = (*all)[anchor] = std::make_shared<load_records>();
-  created->clock = &system.clock();
-  anchor->get()->attach_functor([anchor, created] {
-    const std::scoped_lock lock(load_mutex);
-    created->clock = nullptr;
-    all->erase(anchor);
-  });
-  return created;
+  return system_state<load_records>(system, load_mutex);
 }
 
 } // namespace
