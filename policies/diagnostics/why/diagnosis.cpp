@@ -312,7 +312,7 @@ std::string diagnosis_text(const scan_diagnosis& result) {
     out += fmt::format("Note:  {}{}: {}: {}\n", prefix(each), objects_text(group), each.code, each.text);
   }
   if (const auto count = count_in_progress(result.found.notices))
-    out += fmt::format("Pods that are still starting or stopping: {}.\n", count);
+    out += fmt::format("Objects in progress: {}.\n", count);
   out += fmt::format("Problems found: {}. Objects examined in {}: {}.\n{}", problems.size(),
                      result.ns.empty() ? "the cluster" : "the namespace " + result.ns, result.found.examined,
                      scope_text(result.scope));

@@ -33,7 +33,7 @@ struct scan_diagnosis {
 [[nodiscard]] tl::expected<scan_diagnosis, read_error> diagnose_namespace(const std::string& ns, notebook& notes,
                                                                           api::time_point now);
 
-/// Counts the pods that are starting or stopping within the expected time.
+/// Counts the objects that are starting, changing or stopping within the expected time.
 [[nodiscard]] std::size_t count_in_progress(const std::vector<reason>& reasons);
 
 /// The response of the API. `-o json` prints its "reasons" or "problems".

@@ -70,6 +70,15 @@ std::optional<std::string> running_progress(const evidence& e, api::time_point n
   return out;
 }
 
+/// A workload has no unready pod just after it has changed, and between two steps of a rollout.
+std::optional<std::string> controller_progress(const evidence& e, api::time_point now) {
+  constexpr seconds controller_time{5};
+  if (controller_of(known_kind(e.object)).empty() || !is_within(last_write(e.object), controller_time, now) ||
+      last_write(e.object) == api::time_point())
+    return std::nullopt;
+  return "it has just changed, and waits for its controller";
+}
+
 bool has_unready_running_container(corev1::pod pod) {
   const auto is_unready = [](auto each) { return each.state().running() && !each.ready(); };
   return pod.status().container_statuses().find_if(is_unready) ||
@@ -78,14 +87,11 @@ bool has_unready_running_container(corev1::pod pod) {
 
 /// Whether the reason is what any object shows while it is being created, updated or deleted.
 bool is_waiting(const reason& found) {
-  constexpr std::string_view waits[] = {codes::container_creating,
-                                        codes::containers_not_initialized,
-                                        codes::containers_not_ready,
-                                        codes::init_container_running,
-                                        codes::insufficient_pods,
-                                        codes::minimum_replicas_unavailable,
-                                        codes::not_ready,
-                                        codes::rolling_out,
+  constexpr std::string_view waits[] = {codes::container_creating,   codes::containers_not_initialized,
+                                        codes::containers_not_ready, codes::init_container_running,
+                                        codes::insufficient_pods,    codes::minimum_replicas_unavailable,
+                                        codes::not_observed,         codes::not_ready,
+                                        codes::not_started,          codes::rolling_out,
                                         codes::terminating};
   return std::ranges::count(waits, found.code) > 0 || (found.code == codes::no_endpoints && found.detail.empty()) ||
          found.detail == details::default_scheduler;
@@ -182,8 +188,11 @@ void excuse_progress(std::vector<reason>& reasons, const evidence& e, api::time_
   };
   const auto is_failure = [&](const reason& each) { return !is_notice(each) && !is_excusable(each); };
   if (!root_cause(reasons) || std::ranges::any_of(reasons, is_failure)) return;
-  const auto progress = is_pod ? expected_progress(e, now) : std::nullopt;
-  if (is_pod ? !progress : std::ranges::count(reasons, codes::in_progress, &reason::code) == 0) return;
+  const bool waits_for_pods = !is_pod && std::ranges::count(reasons, codes::in_progress, &reason::code) > 0;
+  const auto progress = is_pod           ? expected_progress(e, now)
+                        : waits_for_pods ? std::nullopt
+                                         : controller_progress(e, now);
+  if (!progress && !waits_for_pods) return;
   std::erase_if(reasons, is_waiting);
   for (auto& each : reasons)
     if (each.code == codes::unhealthy) each.detail = harmless;

@@ -52,6 +52,15 @@ TEST(expected_states, a_new_pod_is_in_progress_until_it_is_overdue_or_fails) {
   EXPECT_THAT(cause("11:59:55", "InvalidImageName"), HasSubstr("InvalidImageName"));
 }
 
+TEST(expected_states, a_workload_without_pods_is_in_progress_just_after_a_change) {
+  for (const auto& [time, cause] : {std::pair("11:59:59", "none"), std::pair("11:59:50", "NotReady")}) {
+    fake_api cluster;
+    cluster.add("Deployment", "web",
+                fmt::format(R"("metadata": {{"managedFields": [{{"time": "2026-01-01T{}Z"}}]}})", time));
+    EXPECT_THAT(cluster.cause("deploy/web"), HasSubstr(cause));
+  }
+}
+
 /// The namespace has one pod, and a Service that selects it if `is_served`.
 std::string cause_for_selector(std::string_view selector, bool is_served, demand use = demand::unknown) {
   fake_api cluster;
