@@ -120,7 +120,7 @@ api::json::object configuration(const kubelet_config& c) {
 
 caf::result<std::uint32_t, std::string, std::string> kubelet_state::metrics_with_volumes() {
   auto text = own_page(*context_.ctx, pods_, logs_.containers()) + metrics::process_page();
-  for (const auto* prefix : {"kubelet_", "kubeproxy_", "rest_client_", "storage_operation_"})
+  for (const auto* prefix : {"kubelet_", "kubeproxy_", "rest_client_", "storage_operation_", "troupe_health_"})
     text += metrics::instruments::instance().page(prefix);
   auto answer = context_.self->make_promise<std::uint32_t, std::string, std::string>();
   const std::string type(policies::metrics::exposition_type);

@@ -139,7 +139,7 @@ CONTAINERS = {
         "container init.* migration failed", pod_spec={"initContainers": [container("echo migration failed; exit 1", "init")]}
     ),
     "init-waits": broken_app(
-        "InitContainerRunning.* waiting for db", pod_spec={"initContainers": [container(f"echo waiting for db; {IDLE}", "init")]}
+        "InitContainerRunning.* waiting for db", pod_spec={"initContainers": [container(repeats("echo waiting for db"), "init")]}
     ),
 }
 SCHEDULING = {

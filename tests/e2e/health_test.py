@@ -10,19 +10,21 @@ from hosts import Hosts
 RUNS = "hosts"
 
 
-def check_unknown_condition(c, fleet, k, host):
+def check_unknown_condition(c, fleet, k, server, worker):
     def set_condition(status):
         patch = {"status": {"conditions": [{"type": "KernelDeadlock", "status": status, "reason": "TaskHung"}]}}
-        k.run("patch", "node", host.name, "--subresource=status", "-p", json.dumps(patch))
+        k.run("patch", "node", worker.name, "--subresource=status", "-p", json.dumps(patch))
 
     set_condition("True")
-    wait_for("the condition", lambda: "KernelDeadlock" in fleet.of(host, "status"))
-    for command in ("inspect problems", f"inspect why node/{host.name}", "inspect why -A"):
-        expect_equal(fleet.of(host, *command.split()).count("TaskHung"), 1)
-    expect_in("KernelDeadlock", host.call(c.troupe, "doctor", "--data-dir", host.data, "--skip", "host,pod-traffic").stdout)
-    expect_in('troupe_health_problems{reason="NodeConditionFailing"} 1', k.run("get", "--raw", "/metrics"))
+    wait_for("the condition", lambda: "KernelDeadlock" in fleet.of(worker, "status"))
+    for command in ("inspect problems", f"inspect why node/{worker.name}", "inspect why -A"):
+        expect_equal(fleet.of(server, *command.split()).count("TaskHung"), 1)
+    doctor = server.call(c.troupe, "doctor", "--data-dir", server.data, "--skip", "host,pod-traffic")
+    expect_in("NodeConditionFailing", doctor.stdout)
+    metrics = k.run("get", "--raw", f"/api/v1/nodes/{worker.name}/proxy/metrics")
+    expect_in('troupe_health_problems{reason="NodeConditionFailing"} 1', metrics)
     set_condition("False")
-    wait_for("the end of the condition", lambda: "KernelDeadlock" not in fleet.of(host, "status"))
+    wait_for("the end of the condition", lambda: "KernelDeadlock" not in fleet.of(worker, "status"))
 
 
 def test_a_problem_is_shown_by_every_command(c):
@@ -52,7 +54,7 @@ def test_a_problem_is_shown_by_every_command(c):
         k.run("delete", "deploy/web")
         wait_for("the end of the problem", lambda: "PodsKeepFailing" not in fleet.of(server, "status"))
 
-        check_unknown_condition(c, fleet, k, server)
+        check_unknown_condition(c, fleet, k, server, worker)
 
         fleet.processes[worker].signal(signal.SIGSTOP)
         status = fleet.of(worker, "status")

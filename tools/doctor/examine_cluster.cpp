@@ -7,7 +7,6 @@
 #include "policies/diagnostics/doctor/cluster_checks.hpp"
 #include "policies/diagnostics/doctor/operation_checks.hpp"
 #include "policies/framework/command_error.hpp"
-#include "policies/framework/health/problems/node_condition_failing.hpp"
 #include "policies/text/error.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/client/system.hpp"
@@ -156,14 +155,8 @@ rules::findings examine_cluster(api_client& cluster) {
   };
   if (const auto store = read("/troupe/v1/inspect/store", {"links", "store"}))
     rules::append(out, rules::check_store(*store));
-  auto health = inspect::cluster_health(cluster);
-  const auto nodes = read("/api/v1/nodes", {"nodes"});
-  // The check "nodes" shows each of these conditions.
-  std::erase_if(health.problems, [&](const auto& each) {
-    return nodes && each.reason == policies::health::node_condition_failing.reason;
-  });
-  rules::append(out, rules::check_health(health));
-  if (nodes) {
+  rules::append(out, rules::check_health(inspect::cluster_health(cluster)));
+  if (const auto nodes = read("/api/v1/nodes", {"nodes"})) {
     rules::append(out, rules::check_conditions(api::list_at(*nodes, {"items"})));
     if (const auto scan = read("/troupe/v1/inspect/why?allNamespaces=true", {"workloads"}))
       rules::append(out, rules::check_workloads(*scan));

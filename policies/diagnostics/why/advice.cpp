@@ -40,7 +40,8 @@ constexpr advice_rule advice_rules[] = {
      "local volume's data, use 'troupe backup restore --all --node NODE' instead."},
     {codes::node_status_unknown, "", depth::underlying,
      "Start the node or repair its network, then run 'troupe doctor' on it."},
-    {codes::kubelet_has_disk_pressure, "", depth::underlying, "Free disk space on the node."},
+    {codes::kubelet_has_disk_pressure, "", depth::underlying,
+     "Free disk space on the node, or lower its eviction-hard threshold."},
     {codes::kubelet_has_insufficient_memory, "", depth::underlying,
      "Move pods off the node, or give them memory requests that match their use."},
     {codes::no_scheduler, "", depth::underlying,
@@ -136,8 +137,8 @@ constexpr advice_rule advice_rules[] = {
     {codes::killed_by_probe, causes::startup_kill.id, depth::underlying,
      "Correct the probe's port, path or command. If the application starts slowly, raise its failureThreshold."},
     {codes::killed_by_probe, "", depth::underlying,
-     "A liveness probe must not depend on other services. Check its port, path, command and timeoutSeconds. If the "
-     "application starts slowly, add a startupProbe."},
+     "If the application starts slowly, add a startupProbe. Otherwise, check the probe's port, path, command and "
+     "timeoutSeconds, and that it does not depend on other services."},
     {codes::failed_post_start_hook, details::killed_container, depth::underlying,
      "Correct the container's postStart hook."},
     {codes::unexpanded_variable, "", depth::indirect, "Define the variable before the one that refers to it."},

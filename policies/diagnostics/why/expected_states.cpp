@@ -14,9 +14,10 @@ namespace {
 
 using std::chrono::seconds;
 
-/// For steps that have no time limit in the spec, such as scheduling, an init container or a finalizer.
+/// For steps that have no time limit in the spec, such as scheduling.
 constexpr seconds step_time{30};
-constexpr seconds pull_time{600};
+/// For pulls and init containers. This is the default progress deadline of a Deployment.
+constexpr seconds work_time{600};
 /// An application that has not opened any port is more likely to be loading than to have the wrong port.
 constexpr seconds loading_time{60}, probe_failure_time_max{15};
 
@@ -60,7 +61,8 @@ std::optional<std::string> running_progress(const evidence& e, api::time_point n
                 return each.name() == container.name() && !each.document().contains("restartPolicy");
               })
               .operator bool();
-      if (runs_to_completion ? !is_within(status.state().running().started_at(), step_time, now)
+      const bool is_server = e.listeners && !e.listeners.value().empty() && !has_sidecar(pod);
+      if (runs_to_completion ? !is_within(status.state().running().started_at(), is_server ? step_time : work_time, now)
                              : !is_warming_up(e, container, status, now))
         return std::nullopt;
       out = runs_to_completion
@@ -172,7 +174,7 @@ std::optional<std::string> expected_progress(const evidence& pod, api::time_poin
   for (const corev1::event event : pod.events)
     if (pull && event.involved_object().field_path() == pull.involved_object().field_path())
       open_pulls += event.reason() == "Pulling" ? 1 : event.reason() == "Pulled" ? -1 : 0;
-  if (open_pulls > 0 && is_within(last_seen(pull), pull_time, now)) return std::string(pull.message());
+  if (open_pulls > 0 && is_within(last_seen(pull), work_time, now)) return std::string(pull.message());
   for (const auto each : view.status().init_container_statuses())
     latest = std::max(latest, each.state().terminated().finished_at());
   if (!is_within(latest, step_time, now)) return std::nullopt;

@@ -3,6 +3,7 @@
 #include "policies/diagnostics/why/stall_rules.hpp"
 #include "policies/framework/health/problems/fault_injected.hpp"
 #include "policies/framework/health/problems/pods_keep_failing.hpp"
+#include "policies/framework/health/problems/processes_oom_killed.hpp"
 #include "policies/framework/health/problems/reconcile_failing.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -58,6 +59,11 @@ bool repeats_rejection(const reason& found, const reason& known) {
   const auto resource = text::take_until(name, '/'), kind = text::take_until(known_name, '/');
   if (kind == "deployment" && resource == "replicasets.apps") return name.substr(0, name.rfind('-')) == known_name;
   return resource.starts_with(kind) && name == known_name;
+}
+
+/// The cgroup's counter is better evidence than a shell that logs "Killed".
+bool explains_kill(const health::listed_problem& found, const reason& known) {
+  return found.reason == health::processes_oom_killed.reason && known.code == codes::process_limit;
 }
 
 bool repeats_eviction(const reason& found, const reason& known) {
@@ -124,9 +130,9 @@ void add_health_problems(scan_result& result, const std::string& ns, const healt
     if (std::ranges::count(result.problems, found, &problem::cause) > 0) continue;
     bool explains_pod = false;
     for (auto& known : result.problems)
-      if (auto& cause = known.cause; is_problem && is_fault(each) && cause.ns == own_ns &&
-                                     text::replace_all(found.object, "pods/", "pod/") == cause.object &&
-                                     cause.code != found.code) {
+      if (auto& cause = known.cause;
+          is_problem && (is_fault(each) || explains_kill(each, cause)) && cause.ns == own_ns &&
+          text::replace_all(found.object, "pods/", "pod/") == cause.object && cause.code != found.code) {
         cause = found;
         explains_pod = true;
       }

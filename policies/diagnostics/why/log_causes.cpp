@@ -212,6 +212,14 @@ optional_log_cause missing_file(const log_context& at, corev1::volume_mount moun
   if (mount && (at.error.line.starts_with("exec /") || has_phrase(at.error.line, "exec container process")))
     return log_cause{codes::missing_interpreter, "the file exists, so the image lacks its interpreter or loader",
                      "Check a script's first line and line endings. Build a binary for the image's C library."};
+  // A shell prints the same error for a file that exists, if its interpreter or loader is missing.
+  if (mount && at.error.line.ends_with(fmt::format("{}: not found", path)))
+    return log_cause{
+        codes::file_not_in_volume,
+        fmt::format("either the volume {} at {} lacks the file, or the image lacks its interpreter or loader",
+                    mount.name(), mount.mount_path()),
+        "Check whether the file exists. If so, check a script's first line, or build the binary for the image's C "
+        "library."};
   std::vector<std::string> layout;
   bool involves_volume = bool(mount);
   for (const auto volume : at.pod.spec().volumes()) {

@@ -2,7 +2,9 @@
 #include "policies/diagnostics/why/notebook.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
+#include <algorithm>
 #include <map>
+#include <utility>
 
 namespace troupe::policies::inspection {
 
@@ -117,6 +119,19 @@ std::vector<logged_error> ongoing_errors(const std::vector<logged_line>& lines, 
       out.push_back(error_of_line(kind, {seen.last, seen.line}));
   }
   return out;
+}
+
+std::optional<logged_error> ongoing_wait(const std::vector<logged_line>& lines) {
+  constexpr std::chrono::seconds duration_min{20};
+  const auto is_wait = [](const logged_line& line) {
+    return has_phrase(text::first_bytes(line.content, error_line_bytes_max),
+                      "wait|retry|not ready|not yet|unavailable");
+  };
+  const auto first = std::find_if_not(lines.rbegin(), lines.rend(), is_wait).base();
+  if (std::cmp_less(lines.end() - first, error_repeats_min)) return std::nullopt;
+  const auto lasted = lines.back().time.value_or(api::time_point()) - first->time.value_or(api::time_point());
+  if (lasted < duration_min && std::cmp_less(lines.end() - first, log_lines_max)) return std::nullopt;
+  return error_of_line(log_error_kind::other, lines.back());
 }
 
 std::vector<logged_error> final_errors(const std::vector<logged_line>& lines) {

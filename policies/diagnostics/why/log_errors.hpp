@@ -34,6 +34,8 @@ struct logged_error {
 [[nodiscard]] std::vector<logged_line> parse_logged_lines(std::string_view log);
 /// Returns the latest line of each kind of error that has repeated and has not stopped, most specific first.
 [[nodiscard]] std::vector<logged_error> ongoing_errors(const std::vector<logged_line>& lines, api::time_point now);
+/// Returns the last line if the log ends with a loop that has said for some time that it is waiting.
+[[nodiscard]] std::optional<logged_error> ongoing_wait(const std::vector<logged_line>& lines);
 /// Returns the errors just before the exit of a container, last one first.
 [[nodiscard]] std::vector<logged_error> final_errors(const std::vector<logged_line>& lines);
 /// `phrases` are in lowercase and separated by '|'. The case of `input` is ignored.

@@ -77,6 +77,12 @@ void log_examiner::examine_container(const evidence& pod, corev1::container cont
     return;
   const auto log = without_color_codes(read(pod, source));
   const auto lines = parse_logged_lines(log);
+  const bool is_init = view.spec()
+                           .init_containers()
+                           .find_if([&](auto each) {
+                             return each.name() == container.name() && !each.document().contains("restartPolicy");
+                           })
+                           .operator bool();
   const auto errors = has_crashed ? final_errors(lines) : ongoing_errors(lines, now_);
   const auto report = [&](const logged_error& error, const log_cause& cause, const char* detail) {
     reason found{name_of(pod.object),
@@ -103,8 +109,10 @@ void log_examiner::examine_container(const evidence& pod, corev1::container cont
     });
   };
   const auto is_problem = [](const api::json::value& failure) { return !api::bool_at(failure, {"notice"}); };
-  const bool is_starting = std::ranges::any_of(
-      reasons, [&](const reason& each) { return is_reason_of(each, view) && each.code == codes::in_progress; });
+  // The repeated errors of an init container show why it does not finish.
+  const bool is_starting = !is_init && std::ranges::any_of(reasons, [&](const reason& each) {
+    return is_reason_of(each, view) && each.code == codes::in_progress;
+  });
   const bool is_suspect = has_crashed || (!api::is_pod_ready(view) && !is_starting) ||
                           std::ranges::any_of(errors, involves_dependency) ||
                           std::ranges::any_of(api::list_at(pod.failures, {"reasons"}), is_problem);
@@ -123,6 +131,12 @@ void log_examiner::examine_container(const evidence& pod, corev1::container cont
                   is_weak       ? details::logged_symptom
                   : has_crashed ? details::logged_at_exit
                                 : details::logged);
+  }
+  if (const auto wait = is_init && !has_crashed && errors.empty() ? ongoing_wait(lines) : std::nullopt) {
+    std::erase_if(reasons, [&](const reason& each) {
+      return is_reason_of(each, view) && each.code == codes::init_container_running;
+    });
+    return report(*wait, {codes::init_container_running, {}, {}}, "");
   }
   if (!has_crashed && !errors.empty())
     report(errors.front(),

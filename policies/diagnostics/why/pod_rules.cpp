@@ -136,7 +136,7 @@ void check_restarts(findings& out, corev1::container_status status) {
   const bool recovered = has_recovered(status, out.now);
   // Some workers exit on purpose after a batch of work.
   const bool recycles = status.ready() && last.reason() == "Completed" &&
-                        last.finished_at() > last.started_at().value_or(out.now) + std::chrono::minutes(1);
+                        last.finished_at() > last.started_at().value_or(out.now) + std::chrono::seconds(20);
   // One restart is what a reboot of the node leaves behind.
   if (!recovered && !recycles && (status.restart_count() > 1 || last.reason() == "OOMKilled"))
     return report_exit(out, codes::restarting, state, last, log);
@@ -206,8 +206,8 @@ bool check_lingering(findings& out) {
   const auto running = statuses.find_if([](auto each) { return bool(each.state().running()); });
   if (pod.spec().restart_policy() == "Always" || !finished || !running) return false;
   const bool listens = out.subject.listeners && !out.subject.listeners.value().empty();
-  const bool has_sidecar = listens || has_phrase(running.name(), "proxy|sidecar|helper|agent|envoy|fluent|shipper");
-  out.add_detailed(out.status(), codes::container_still_running, has_sidecar ? "" : harmless,
+  const bool is_helper = listens || has_phrase(running.name(), "proxy|sidecar|helper|agent|envoy|fluent|shipper");
+  out.add_detailed(out.status(), codes::container_still_running, is_helper ? "" : harmless,
                    fmt::format("container {} has completed, but {} is still running", finished.name(), running.name()));
   return std::ranges::all_of(statuses, [&](auto each) { return each.ready() || is_completed(each); });
 }
@@ -268,6 +268,11 @@ void check_scheduling(findings& out) {
 }
 
 } // namespace
+
+bool has_sidecar(corev1::pod pod) {
+  return std::ranges::any_of(pod.spec().init_containers(),
+                             [](auto each) { return each.document().contains("restartPolicy"); });
+}
 
 void check_pod(findings& out) {
   const corev1::pod pod = out.subject.object;

@@ -140,10 +140,8 @@ void add_init_settings(const setting_context& at, corev1::container container) {
     return at.add("the next containers wait for its startupProbe",
                   quote_fields(container.startup_probe(), {"tcpSocket", "exec"}));
   at.add("it lacks restartPolicy: Always, so", "the next containers wait for it to exit");
-  const auto inits = corev1::pod(at.subject.object).spec().init_containers();
-  const bool has_sidecar =
-      std::ranges::any_of(inits, [](auto each) { return each.document().contains("restartPolicy"); });
-  const auto open = has_sidecar ? "" : text::join(at.subject.listeners.value_or(std::vector<std::string>()), ", ");
+  const auto open =
+      has_sidecar(at.subject.object) ? "" : text::join(at.subject.listeners.value_or(std::vector<std::string>()), ", ");
   at.add("it is a server that listens on", open);
   at.found.fix = "If it is a server or sidecar, give it restartPolicy: Always.";
   if (open.empty()) at.found.fix += " Otherwise, start what it waits for, or correct the address that it uses.";

@@ -17,6 +17,7 @@ using kind_rules = void (*)(findings&);
 
 // pod_rules.cpp
 void check_pod(findings& out);
+[[nodiscard]] bool has_sidecar(corev1::pod pod);
 
 // addon_rules.cpp
 void check_runtime_socket(findings& out);

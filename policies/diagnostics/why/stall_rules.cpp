@@ -1,6 +1,7 @@
 #include "policies/diagnostics/why/stall_rules.hpp"
 #include "policies/diagnostics/inspector/target.hpp"
 #include "policies/diagnostics/why/advice.hpp"
+#include "policies/diagnostics/why/statements.hpp"
 #include "policies/framework/events/causes.hpp"
 #include "policies/framework/health/problems/actor_paused.hpp"
 #include "policies/framework/health/problems/actor_slow.hpp"
@@ -207,7 +208,12 @@ bool is_stall(const health::listed_problem& found) {
 }
 
 observation health_observation(const health::listed_problem& found, const health_report& report) {
-  return {fmt::format("{}{}", health_report_source, found.node.empty() ? "the cluster" : found.node),
+  // `attribute_problems` moves a problem to the node that it is about, and names the reporter in the cause.
+  const auto at = found.cause.rfind(reported_by);
+  const auto reporter = at == std::string::npos
+                            ? std::string_view(found.node)
+                            : text::trim(std::string_view(found.cause).substr(at + reported_by.size()), ")");
+  return {fmt::format("{}{}", health_report_source, reporter.empty() ? "the cluster" : reporter),
           report.read_at - found.age};
 }
 

@@ -209,7 +209,7 @@ health_report attribute_problems(health_report report) {
                                each.reason != health::node_address_unreachable.reason;
     if (is_about_peer || is_cluster_problem(each)) {
       if (!listed.emplace(each.reason, each.subject, each.ongoing).second) continue;
-      if (is_about_peer) each.cause += fmt::format(" (reported by {})", each.node);
+      if (is_about_peer) each.cause += fmt::format("{}{})", reported_by, each.node);
       each.node = is_about_peer ? text_after(each.subject, "/") : std::string_view();
     }
     report.problems.push_back(std::move(each));

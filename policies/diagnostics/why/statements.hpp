@@ -22,6 +22,8 @@ struct reason_group {
 /// Combines the problems that only say that the same node is down.
 [[nodiscard]] std::vector<problem> group_problems(std::vector<problem> problems);
 
+inline constexpr std::string_view reported_by = " (reported by ";
+
 /// Sets `node` to the node that a problem is about, instead of the one that reports it, and lists such a problem once.
 /// It is empty for a problem of the whole cluster.
 [[nodiscard]] health_report attribute_problems(health_report report);

@@ -42,6 +42,9 @@ bool reports_failure(metav1::condition condition) {
 bool reports_node_failure(metav1::condition condition) {
   const auto type = condition.type();
   if (ends_with_any(type, neutral_node_states)) return false;
+  // NoDiskErrors and KernelHasNoDeadlock name good states, but NoSpaceLeft does not.
+  const auto is_in_type = [type](std::string_view word) { return type.find(word) != std::string_view::npos; };
+  if (is_in_type("HasNo") || (is_negated(type) && std::ranges::any_of(bad_states, is_in_type))) return false;
   if (ends_with_any(type, good_states) && !type.ends_with("NotReady")) return reports_failure(condition);
   return condition.status() == "True";
 }

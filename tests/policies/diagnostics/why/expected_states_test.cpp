@@ -61,6 +61,23 @@ TEST(expected_states, a_workload_without_pods_is_in_progress_just_after_a_change
   }
 }
 
+TEST(expected_states, an_init_container_may_work_for_minutes_but_not_keep_waiting) {
+  const auto cause = [](std::string_view started, std::string_view line) {
+    fake_api cluster;
+    for (const auto* time : {"30", "45", "59"})
+      cluster.log += fmt::format("2026-01-01T11:59:{}Z {}\n", time, line);
+    cluster.ready_node("n").add("Pod", "p",
+                                fmt::format(R"("spec": {{"nodeName": "n", "initContainers": [{{"name": "i"}}]}},
+      "status": {{"phase": "Pending",
+      "initContainerStatuses": [{{"name": "i", "state": {{"running": {{"startedAt": "2026-01-01T{}Z"}}}}}}]}})",
+                                            started));
+    return fake_api::describe(cluster.diagnose("pod/p").reasons);
+  };
+  EXPECT_EQ(cause("11:55:00", "migrating"), "none");
+  EXPECT_THAT(cause("11:49:00", "migrating"), HasSubstr("InitContainerRunning"));
+  EXPECT_THAT(cause("11:59:00", "waiting for db"), HasSubstr(R"(keeps logging "waiting for db")"));
+}
+
 /// The namespace has one pod, and a Service that selects it if `is_served`.
 std::string cause_for_selector(std::string_view selector, bool is_served, demand use = demand::unknown) {
   fake_api cluster;

@@ -41,6 +41,7 @@ TEST(statements, a_dead_node_is_one_problem_and_not_that_of_its_neighbor) {
     {"reason": "ShardDegraded", "subject": "store/0", "ongoing": true})";
   cluster.silent_node = "dead";
   EXPECT_TRUE(cluster.diagnose("node/n").healthy);
+  EXPECT_EQ(cluster.diagnose("node/dead").reasons.at(1).seen.source, "the health report of n");
   EXPECT_THAT(cluster.diagnose("node/dead").unreadable, testing::Contains("the health of dead"));
   const auto all = cluster.complete([&](auto& notes) { return diagnose_namespace("", notes, cluster.now); }).value();
   EXPECT_THAT(diagnosis_text(all),

@@ -21,7 +21,9 @@ TEST(health_conditions, an_unknown_node_condition_is_bad_unless_it_names_a_good_
   EXPECT_TRUE(reports_node_failure(named_condition("StorageReady", "False")));
   EXPECT_TRUE(reports_node_failure(named_condition("Ready", "Unknown")));
   EXPECT_FALSE(reports_node_failure(named_condition("StorageReady", "True")));
-  EXPECT_FALSE(reports_node_failure(named_condition("EtcdIsVoter", "True")));
+  for (const auto* type : {"EtcdIsVoter", "NoDiskErrors", "KernelHasNoDeadlock"})
+    EXPECT_FALSE(reports_node_failure(named_condition(type, "True"))) << type;
+  EXPECT_TRUE(reports_node_failure(named_condition("NoSpaceLeft", "True")));
   EXPECT_FALSE(reports_node_failure(named_condition("DiskPressure", "Unknown")));
 }
 
