@@ -131,6 +131,7 @@ constexpr advice_rule advice_rules[] = {
      "Create what the volume refers to, or correct the volume in the pod template."},
     {codes::minimum_replicas_unavailable, "", depth::symptom, ""},
     {codes::rolling_out, "", depth::symptom, ""},
+    {codes::not_observed, "", depth::symptom, "If this lasts, check that its controller or operator is running."},
     {codes::container_creating, "", depth::symptom, ""},
     {codes::cpu_throttled, details::killed_container, depth::underlying, throttling_fix},
     {codes::cpu_throttled, "", depth::cause, throttling_fix},
@@ -242,7 +243,8 @@ constexpr advice_rule advice_rules[] = {
      "Add an ingress rule for the port and its clients. 'troupe inspect why --from POD --to SERVICE' checks one "
      "client."},
     {codes::ingress_denied, "", depth::cause,
-     "Add an ingress rule that allows the client on this port. Policies use the pod's port, not the Service's."},
+     "Add or correct an ingress rule, so that it matches the client and this port. Policies use the pod's port, not "
+     "the Service's."},
     {codes::egress_denied, "", depth::cause,
      "Add an egress rule that selects the destination. Policies see the pod's address and port, so a Service's port or "
      "an ipBlock for its address never matches."},
@@ -311,7 +313,6 @@ constexpr std::array symptoms{codes::back_off,
                               codes::missing_endpoints,
                               codes::no_endpoints,
                               codes::not_allocated,
-                              codes::not_observed,
                               codes::not_ready,
                               codes::not_started,
                               codes::pending,

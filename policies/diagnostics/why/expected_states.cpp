@@ -4,6 +4,7 @@
 #include "policies/diagnostics/why/advice.hpp"
 #include "policies/diagnostics/why/log_errors.hpp"
 #include "policies/diagnostics/why/rules.hpp"
+#include "policies/diagnostics/why/settings.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -16,7 +17,7 @@ using std::chrono::seconds;
 
 /// For steps that have no time limit in the spec, such as scheduling.
 constexpr seconds step_time{30};
-/// For pulls and init containers. This is the default progress deadline of a Deployment.
+/// For scheduling gates, pulls and init containers. This is the default progress deadline of a Deployment.
 constexpr seconds work_time{600};
 /// An application that has not opened any port is more likely to be loading than to have the wrong port.
 constexpr seconds loading_time{60}, probe_failure_time_max{15};
@@ -94,7 +95,7 @@ bool is_waiting(const reason& found) {
                                         codes::insufficient_pods,    codes::minimum_replicas_unavailable,
                                         codes::not_observed,         codes::not_ready,
                                         codes::not_started,          codes::rolling_out,
-                                        codes::terminating};
+                                        codes::scheduling_gated,     codes::terminating};
   return std::ranges::count(waits, found.code) > 0 || (found.code == codes::no_endpoints && found.detail.empty()) ||
          found.detail == details::default_scheduler;
 }
@@ -164,6 +165,9 @@ std::optional<std::string> expected_progress(const evidence& pod, api::time_poin
   if (api::is_terminal(view)) return std::nullopt;
   if (has_unready_running_container(view)) return running_progress(pod, now);
   auto latest = view.metadata().creation_timestamp();
+  if (const auto gates = quote_fields(view.spec(), {"schedulingGates"});
+      !gates.empty() && is_within(latest, work_time, now))
+    return "it waits for its " + gates;
   corev1::event pull;
   std::ptrdiff_t open_pulls = 0;
   for (const corev1::event event : pod.events) {

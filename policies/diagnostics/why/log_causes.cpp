@@ -282,8 +282,11 @@ optional_log_cause explain_by_token(const log_context& at) {
           return log_cause{codes::token_audience,
                            fmt::format("the token in the volume {} has the audience {}", mount.name(), audience),
                            "Use an audience that the server accepts. For the API server, omit it."};
+  // Without a token or a kubeconfig, kubectl falls back to this address.
+  const bool uses_fallback = has_phrase(at.error.line, "localhost:8080|[::1]:8080|127.0.0.1:8080") &&
+                             has_phrase(at.error.line + at.configuration(), "kubectl|helm |/api?|api group list");
   if (!mount_holding(at.container, token_directory) &&
-      (is_rejected || has_phrase(at.error.line, "secrets/kubernetes.io|in-cluster config")))
+      (is_rejected || uses_fallback || has_phrase(at.error.line, "secrets/kubernetes.io|in-cluster config")))
     return log_cause{
         codes::no_service_account_token, "it has no API token, because automountServiceAccountToken is false",
         fmt::format("Set automountServiceAccountToken: true in the pod template. It overrides the ServiceAccount {}.",

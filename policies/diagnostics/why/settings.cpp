@@ -110,6 +110,14 @@ bool is_unused_address(const reason& found, const evidence& pod, const std::vect
          });
 }
 
+/// Clients such as kubectl send requests whose denial they ignore.
+bool is_tolerated_denial(const reason& found, const evidence& pod, const std::vector<reason>& reasons) {
+  return found.code == codes::request_denied && !is_notice(found) && api::is_pod_ready(pod.object) &&
+         std::ranges::none_of(reasons, [&](const reason& each) {
+           return each.object == found.object && each.ns == found.ns && (each.log || each.code == codes::restarted);
+         });
+}
+
 /// A budget selects no pod while its workload is scaled to zero.
 void excuse_idle_budget(const setting_context& at) {
   const auto selector = api::label_selector::from_document(api::object_at(at.subject.object, {"spec", "selector"}));
@@ -202,6 +210,9 @@ void refine_reasons(std::vector<reason>& reasons, const evidence& e, notebook& n
     } else if (is_unused_address(each, e, reasons)) {
       each.detail = harmless;
       at.add("the pod is ready, and", "shows no sign that it needs the address");
+    } else if (is_tolerated_denial(each, e, reasons)) {
+      each.detail = harmless;
+      at.add("the pod is ready, and", "no repeated error was seen in its log");
     } else {
       add_pod_settings(at);
     }

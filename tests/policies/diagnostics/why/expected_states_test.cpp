@@ -78,6 +78,18 @@ TEST(expected_states, an_init_container_may_work_for_minutes_but_not_keep_waitin
   EXPECT_THAT(cause("11:59:00", "waiting for db"), HasSubstr(R"(keeps logging "waiting for db")"));
 }
 
+TEST(expected_states, a_gated_pod_may_wait_in_its_queue) {
+  for (const auto& [created, cause] : {std::pair("11:55:00", "none"), std::pair("11:49:00", "SchedulingGated")}) {
+    fake_api cluster;
+    cluster.add("Pod", "p",
+                fmt::format(R"("metadata": {{"creationTimestamp": "2026-01-01T{}Z"}},
+      "spec": {{"schedulingGates": [{{"name": "queue"}}]}},
+      "status": {{"conditions": [{{"type": "PodScheduled", "status": "False", "reason": "SchedulingGated"}}]}})",
+                            created));
+    EXPECT_THAT(cluster.cause("pod/p"), HasSubstr(cause));
+  }
+}
+
 /// The namespace has one pod, and a Service that selects it if `is_served`.
 std::string cause_for_selector(std::string_view selector, bool is_served, demand use = demand::unknown) {
   fake_api cluster;

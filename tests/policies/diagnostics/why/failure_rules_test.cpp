@@ -59,6 +59,11 @@ TEST_F(failure_rules_test, a_ready_pod_raises_no_alarm_for_a_single_old_or_repai
   EXPECT_TRUE(diagnose(lookup("db", 5, 1), repair).reasons.empty());
 }
 
+TEST_F(failure_rules_test, a_denied_request_of_a_ready_pod_that_logs_no_error_is_a_note) {
+  const auto result = diagnose({failure_kind::request, R"({"verb": "get", "resource": "namespaces"})", "", 9});
+  EXPECT_THAT(diagnosis_text(result), testing::StartsWith("Note:  pod/web: RequestDenied"));
+}
+
 TEST_F(failure_rules_test, a_denied_request_explains_an_exit_but_not_a_kill) {
   const seen_failure denied{failure_kind::request, R"({"verb": "list", "resource": "jobs", "group": "batch"})"};
   constexpr std::string_view crashed = R"("containerStatuses": [{{"name": "main", "restartCount": 3,

@@ -17,6 +17,11 @@ TEST_F(logging_pod, the_severity_of_a_klog_line_overrides_its_words) {
   EXPECT_FALSE(diagnose(R"(E0105 08:55:43.274617 1 controller.go:155] "re-queuing" error="conflict")").reasons.empty());
 }
 
+TEST_F(logging_pod, the_fallback_address_of_kubectl_shows_a_missing_token) {
+  EXPECT_THAT(cause(R"(Get "http://localhost:8080/api?timeout=32s": dial tcp [::1]:8080: connection refused)"),
+              testing::HasSubstr("NoServiceAccountToken"));
+}
+
 TEST_F(logging_pod, an_unreadable_log_is_not_checked) {
   EXPECT_THAT(diagnose("ok").scope.checked, testing::HasSubstr("logs"));
   forbidden = {node_query::topic::log};
