@@ -1,7 +1,9 @@
 #include "actors/apiserver/request_record.hpp"
 #include "actors/framework/load/recorder.hpp"
+#include "net/http/message.hpp"
 #include <caf/actor_clock.hpp>
 #include <caf/actor_system.hpp>
+#include <fmt/format.h>
 #include <optional>
 
 namespace troupe::actors::apiserver {
@@ -69,7 +71,13 @@ void request_record::finish_response(int status) {
     tracing::set_detail(target());
   }
   // Clients routinely check whether an object exists.
-  if (status >= 400 && (status != 404 || request_.verb != "get")) tracing::set_failed();
+  std::optional<tracing::scope> error;
+  if (status >= 400 && (status != 404 || request_.verb != "get")) {
+    tracing::set_failed();
+    error.emplace(tracing::current(), "error response", tracing::category::handler);
+    tracing::set_detail(fmt::format("{} {}", status, net::http::reason_phrase(status)));
+    tracing::set_failed();
+  }
   tracing::milestone("response sent", summary());
 }
 

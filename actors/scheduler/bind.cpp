@@ -2,6 +2,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/events/recorder.hpp"
 #include "actors/scheduler/scheduler.hpp"
+#include "policies/framework/tracing/pod_steps.hpp"
 #include "policies/scheduler/plugins/dynamic_resources.hpp"
 #include <fmt/format.h>
 
@@ -152,6 +153,10 @@ void scheduler_state::evict(const scheduling::pod_ptr& pod, const scheduling::pr
 
 void scheduler_state::report(const scheduling::pod_ptr& pod, const scheduling::refusal& why) {
   tracing::set_failed();
+  if (tracing::is_active()) {
+    const tracing::scope traced(tracing::current(), tracing::pod_step::observation, tracing::category::timer);
+    tracing::set_detail(fmt::format("pod {}: FailedScheduling: {}", pod->key.text(), why.message));
+  }
   env->note({"", "pods"}, pod->key, policies::inspection::stage::reported, "scheduler",
             "FailedScheduling: " + why.message);
   events::record(recorder, identity(), config.scheduler_name, "", *pod->object, true, "FailedScheduling", why.message);

@@ -22,7 +22,18 @@ constexpr api::duration kill_backoff = std::chrono::seconds(1);
 void trace_first_probe(corev1::container spec) {
   if (!tracing::is_active() || !(spec.startup_probe() || spec.readiness_probe())) return;
   const auto kind = spec.startup_probe() ? node::probe_kind::startup : node::probe_kind::readiness;
+  const auto probe = spec.startup_probe() ? spec.startup_probe() : spec.readiness_probe();
+  if (probe.initial_delay_seconds() > 0) return trace_step(pod_step::initial_delay, spec.name());
   trace_step(pod_step::probe, fmt::format("{} ({})", spec.name(), node::probe_name(kind)));
+}
+
+void trace_failed_exit(const pod_context& context, const std::string& container, const node::container_run& run) {
+  if (!context.trace || context.record.ending || run.exit_code == 0) return;
+  const auto exit = fmt::format("exited with code {}", run.exit_code);
+  trace_step(pod_step::container_failed, fmt::format("{} {}", container, exit));
+  tracing::set_failed();
+  trace_observation(context.trace, fmt::format("container {} of pod {}: {}{}", container, context.pod->key().text(),
+                                               exit, run.reason.empty() ? "" : " (" + run.reason + ")"));
 }
 } // namespace
 
@@ -114,6 +125,7 @@ void pod_containers::on_exited(const std::string& container, node::container_run
   lifecycle_counts::increment(
       lifecycle_counts::terminated_containers,
       {{"container_type", type}, {"exit_code", std::to_string(run.exit_code)}, {"reason", run.reason}});
+  if (!is_stopping(container)) trace_failed_exit(context_, container, run);
   run.replaced = std::exchange(state.replacing, false);
   state.current = std::move(run);
   state.started = state.ready = state.hooked = state.holds_next = false;

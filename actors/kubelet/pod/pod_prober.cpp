@@ -1,5 +1,6 @@
 #include "actors/kubelet/pod/pod_prober.hpp"
 #include "actors/framework/base/ticks.hpp"
+#include "actors/kubelet/pod/pod_trace.hpp"
 #include "actors/kubelet/pod/step_timers.hpp"
 #include "policies/kubelet/pod/pod_plan.hpp"
 #include "policies/kubelet/pod/termination.hpp"
@@ -99,6 +100,11 @@ void pod_prober::schedule(const probe_job& job) {
 /// Before the first check, the wait is the initial delay. After it, the pod waits for the application.
 void pod_prober::trace_check(probe_job& job) {
   if (!job.cause) return;
+  if (!job.previous && job.spec.initial_delay > api::duration::zero()) {
+    tracing::resume(job.cause, pod_step::initial_delay, tracing::category::timer);
+    tracing::set_detail(job.container);
+    job.cause = tracing::current();
+  }
   tracing::resume(job.cause, "probe", job.previous ? tracing::category::outside : tracing::category::timer);
   tracing::set_detail(fmt::format("{} ({})", job.container, node::probe_name(job.kind)));
 }

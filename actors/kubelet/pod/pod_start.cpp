@@ -46,6 +46,15 @@ bool wants_devices(const api::object& pod) {
   return std::ranges::any_of(node::containers_of(pod), [](const auto& each) { return wants_devices(each.spec); });
 }
 
+/// The wait for the next attempt is a step of its own, so that it does not count as time of the failed step.
+void trace_failed_start(const pod_context& context, std::string_view part, std::string_view reason,
+                        std::string_view message, api::duration backoff) {
+  if (!tracing::is_active()) return;
+  trace_observation(tracing::current(),
+                    fmt::format("{} of pod {}: {}: {}", part, context.pod->key().text(), reason, message));
+  if (backoff > api::duration::zero()) trace_step(pod_step::retry_backoff, reason);
+}
+
 /// Allocates the devices of device plugins to a pod. If that fails, rejects the pod and throws `sandbox_failure`.
 task<> allocate_devices(pod_context& context) {
   const auto& config = context.config();
@@ -433,7 +442,10 @@ task<> start_sandbox(pod_context& context, const start_services& services) {
   }
   if (failure) {
     tracing::set_failed();
-    if (!failure->event_reason.empty()) context.event(true, failure->event_reason, failure->message);
+    if (!failure->event_reason.empty()) {
+      context.event(true, failure->event_reason, failure->message);
+      trace_failed_start(context, "sandbox", failure->event_reason, failure->message, failure->backoff);
+    }
     context.record.sandbox_hold_until = context.steady_now() + failure->backoff;
   }
   context.record.sandbox_busy = false;
@@ -469,6 +481,8 @@ task<> start_container(pod_context& context, const start_services& services, nod
   }
   if (failure) {
     tracing::set_failed();
+    trace_failed_start(context, "container " + planned.name, failure->waiting_reason, failure->message,
+                       failure->backoff);
     record.waiting_reason = failure->waiting_reason;
     record.waiting_message = failure->message;
     if (failure->backoff > api::duration::zero()) record.hold_until = context.steady_now() + failure->backoff;

@@ -147,7 +147,8 @@ task<> pod_status_manager::write(shared<apiserver::call> call, std::uint64_t con
   const auto ready_cause = std::exchange(ready_cause_, {});
   if (milestone && context_.trace && !context_.record.ending) {
     if (ready_cause && !is_ready(context_.view().status())) tracing::resume(ready_cause, "wait for status write");
-    trace_step(pod_step::report_status, milestone);
+    const bool has_failed = node::pod_phase(*context_.pod, context_.record) == "Failed";
+    trace_step(pod_step::report_status, has_failed ? "pod failed" : milestone);
     // Users wait for the end of a Job's pod, so its measurement continues.
     if (!context_.belongs_to_job())
       actors::notify(context_.ctx->meter, end_start_atom::value, std::string(context_.pod->uid()));

@@ -13,4 +13,10 @@ inline void trace_step(const char* step, std::string_view detail = {}) {
   tracing::set_detail(detail);
 }
 
+/// Adds a line to the trace of `cause`, even if the critical path follows another pod.
+inline void trace_observation(const tracing::context& cause, std::string_view line) {
+  const tracing::scope traced(cause, pod_step::observation, tracing::category::timer);
+  tracing::set_detail(line);
+}
+
 } // namespace troupe::actors::kubelet

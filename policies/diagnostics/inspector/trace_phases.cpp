@@ -57,6 +57,9 @@ std::optional<phase_title> title_of_pod_step(const aligned_span& span) {
       {pod_step::start_container, "Container {} started", "Starting container {}"},
       {pod_step::run_container, "Container {} ran", "Running container {}"},
       {pod_step::restart_backoff, "Restart backoff of {}", "Restart backoff of {}"},
+      {pod_step::retry_backoff, "Backoff after {}", "Backoff after {}"},
+      {pod_step::container_failed, "Container {}", "Container {}"},
+      {pod_step::initial_delay, "initialDelaySeconds of {}", "initialDelaySeconds of {}"},
       {pod_step::post_start_hook, "postStart hook of {}", "postStart hook of {}"},
       {pod_step::pre_stop_hook, "preStop hook of {}", "preStop hook of {}"},
       {pod_step::stop_container, "Container {} stopped", "Stopping container {}"},
@@ -124,7 +127,7 @@ private:
     const auto verb = text::take_until(object, ' ');
     if (span.parent == 0 && span.name == "request") {
       leader_ = leader::client;
-      if (is_write_request(span.detail)) return start({"Admitted", "Admission"}, object);
+      if (is_write_request(span.detail)) return start({"Admitted", "Handling request"}, object);
       return start(fixed_title(std::string(read_phase)), object);
     }
     if (span.name == "watch cache") {
@@ -138,6 +141,11 @@ private:
 
   void add_client_span(const aligned_span& span, std::string_view object) {
     if (span.name == "store write") return start({"Stored", "Storing"}, object);
+    if (span.name == "error response") {
+      const bool is_server_error = span.detail.starts_with('5');
+      runs_.back().title =
+          fixed_title(fmt::format("{}: {}", is_server_error ? "Server error" : "Rejected", text::trim(span.detail)));
+    }
     if (span.name != "response sent" || !is_write_request(span.detail)) return;
     runs_.back().object = object; // The request of a create lacks the name.
   }
@@ -159,7 +167,11 @@ private:
     } else if (span.name == "Service changed") {
       name({"Service updated", "Updating Service"}, "services/" + span.detail);
     } else if (auto title = title_of_pod_step(span)) {
-      name(std::move(*title), pod_);
+      // A backoff must not replace the provisional title of the step that has failed.
+      if (span.name == pod_step::retry_backoff)
+        start(std::move(*title), pod_);
+      else
+        name(std::move(*title), pod_);
       runs_.back().is_pod_step = true;
     }
   }

@@ -131,7 +131,8 @@ std::string padded_cell(std::string_view cell, std::size_t width) {
 std::string phase_label(const waterfall_phase& phase) {
   auto out = trace_label(phase.name);
   if (phase.object_count > 1) out += fmt::format(" ×{}", phase.object_count);
-  if (phase.failed) return out + " (failed)";
+  const bool names_failure = out.starts_with("Rejected: ") || out.find(" exited with code ") != std::string::npos;
+  if (phase.failed) return names_failure ? out : out + " (failed)";
   return phase.waiting_ns > 0 ? fmt::format("{} (waiting {})", out, trace_duration(phase.waiting_ns)) : out;
 }
 

@@ -126,6 +126,41 @@ TEST(trace_phases, a_failed_pull_is_the_last_phase_of_a_stuck_pod) {
   EXPECT_EQ(last.waiting_ns, 3 * trace_ms);
 }
 
+TEST(trace_phases, a_backoff_is_not_time_of_the_failed_step) {
+  story_builder b;
+  b.place_pod("default/p");
+  b.step("pod", "find image", "web:2").failed = true;
+  b.step("pod", "retry backoff", "ErrImageNeverPull");
+  b.step("pod", "wake", "", 5'000, tracing::category::timer);
+  EXPECT_THAT(b.names(), testing::IsSupersetOf({"Finding image web:2", "Backoff after ErrImageNeverPull"}));
+  EXPECT_GT(build_waterfall(b.trace, false).phases.back().duration_ns, 5'000 * trace_ms);
+}
+
+TEST(trace_phases, a_failed_pod_shows_its_exit_code) {
+  story_builder b;
+  b.place_pod("default/p");
+  b.step("pod", "initialDelaySeconds", "c", 3'000, tracing::category::timer);
+  b.step("pod", "container failed", "c exited with code 1").failed = true;
+  b.step("pod", "report status", "pod failed");
+  b.milestone("pod finished", "default/p");
+  EXPECT_THAT(b.names(),
+              testing::IsSupersetOf({"initialDelaySeconds of c", "Container c exited with code 1", "Pod failed"}));
+}
+
+TEST(trace_phases, a_failed_request_is_named_after_its_status) {
+  const auto names_with = [](const std::string& status) {
+    story_builder b;
+    b.request("delete pods/default/p");
+    if (!status.empty()) b.step("apiserver", "error response", status).failed = true;
+    b.milestone("response sent", "delete pods/default/p");
+    b.trace.spans.back().failed = true;
+    return b.names();
+  };
+  EXPECT_THAT(names_with("403 Forbidden"), ElementsAre("Rejected: 403 Forbidden"));
+  EXPECT_THAT(names_with("504 Gateway Timeout"), ElementsAre("Server error: 504 Gateway Timeout"));
+  EXPECT_THAT(names_with(""), ElementsAre("Handling request")); // An older server records no status.
+}
+
 TEST(trace_phases, a_command_without_a_successful_write_changed_nothing) {
   story_builder b;
   EXPECT_FALSE(changed_nothing(b.trace));

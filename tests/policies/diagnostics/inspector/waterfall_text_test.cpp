@@ -42,6 +42,14 @@ TEST(trace_text, phases_fit_the_terminal_and_their_bars_have_most_of_it) {
   }
 }
 
+TEST(trace_text, marks_a_failed_phase_unless_its_name_does) {
+  auto waterfall = slow_hook_waterfall();
+  waterfall.phases = {{.name = "Scheduling", .failed = true}, {.name = "Rejected: 404 Not Found", .failed = true}};
+  const auto shown = waterfall_text(waterfall, 0);
+  EXPECT_THAT(shown, testing::HasSubstr("Scheduling (failed)"));
+  EXPECT_THAT(shown, testing::ContainsRegex("Rejected: 404 Not Found +0"));
+}
+
 TEST(trace_text, expands_a_phase_by_its_number_or_name) {
   const auto shown = [](const std::string& phase) {
     return waterfall_text(slow_hook_waterfall(), 0, {.expanded = {phase}});
