@@ -33,7 +33,11 @@ def test_workers_wait_for_their_server(c: Any) -> None:
         node.says(f"{WAITING}cannot join through any control-plane node ({server.address}:6443")
         join.says(f"{WAITING}no cluster on this network responded")
         # A node that waits has its data directory to itself, and stops like any other.
-        expect_in("is running in", fleet.refused(by_token, "--join", token))
+        expect_in("it is waiting for the cluster", fleet.refused(by_token, "--join", token))
+        for command in (["restart"], ["up", "--runtime", "hollow"], ["doctor", "--runtime", "hollow"]):
+            done = by_token.call(c.troupe, *command, "--data-dir", by_token.data)
+            for advice in ("is waiting for", f"troupe down --data-dir {by_token.data}"):
+                expect_in(advice, done.stdout + done.stderr)
         expect_in("has not joined a cluster yet", fleet.of(by_token, "status"))
         stop = by_token.start(c.troupe, "down", "--data-dir", by_token.data)
         expect(stop.wait() == 0 and "Stopped." in stop.text(), stop.text())

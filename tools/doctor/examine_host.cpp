@@ -18,10 +18,12 @@
 #include "policies/cluster/join/admission.hpp"
 #include "policies/diagnostics/doctor/host_checks.hpp"
 #include "policies/proxy/interface/overlay.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/client/system.hpp"
 #include "tools/doctor/checks.hpp"
 #include "tools/options/text_file.hpp"
+#include "tools/troupe/join_wait.hpp"
 #include <algorithm>
 #include <fcntl.h>
 #include <filesystem>
@@ -258,6 +260,11 @@ rules::finding examine_node(const cluster_config& node, bool is_member, bool is_
   if (is_member)
     return {"node", verdict::failed, fmt::format("Node {} is not running", node.node_name),
             "Start it with 'troupe restart'."};
+  if (describe_pending_join(node.data_dir))
+    return {"node", verdict::warning, fmt::format("The node in {} is waiting for its cluster", node.data_dir),
+            fmt::format("Read the cause in the node's log, and check that a control-plane node is running and "
+                        "reachable. To stop the node, run 'troupe down --data-dir {}'.",
+                        text::shell_word(node.data_dir))};
   if (const auto valid = policies::joining::validate_node_name(node.node_name); !valid)
     return {"node", verdict::warning, "The hostname is not a valid node name", "Start with --node-name.",
             valid.error().message()};

@@ -58,9 +58,10 @@ std::optional<std::string> describe_pending_join(const std::string& data_dir) {
   if (!actors::cluster::running_in(data_dir) || std::filesystem::exists(data_dir + "/cluster.json", error) ||
       actors::cluster::has_node_files(data_dir))
     return std::nullopt;
-  return fmt::format("the node has not joined a cluster yet, and its log shows why; to stop it, run 'troupe down "
-                     "--data-dir {}'",
-                     text::shell_word(data_dir));
+  return fmt::format(
+      "the node has not joined a cluster yet: it is waiting for the cluster, and its log shows why; it joins "
+      "when a control-plane node responds; to stop it or to change its flags, run 'troupe down --data-dir {}'",
+      text::shell_word(data_dir));
 }
 
 } // namespace troupe::tools

@@ -93,6 +93,7 @@ void require_own_node(const std::string& data_dir) {
                                     file.st_uid == 0 ? "with sudo" : "as that user"));
   // A start would create a new cluster in a directory that is empty or was reset.
   if (::access((data_dir + "/cluster.json").c_str(), F_OK) == 0 || actors::cluster::has_node_files(data_dir)) return;
+  if (const auto pending = describe_pending_join(data_dir)) throw command_error(*pending);
   std::string advice = "start one with 'troupe up' or 'troupe join', or select one with --data-dir";
   if (::geteuid() != 0) advice += "; for root's node, use sudo";
   if (const auto local = local_cluster::current_cluster())

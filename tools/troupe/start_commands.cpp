@@ -159,6 +159,7 @@ std::string join_string_of(const start_settings& s, join_wait& wait) {
 error_or<cluster_config> join_now(const start_settings& s, join_wait& wait) try {
   const auto components = s.components.value_or(s.cluster.components());
   if (const auto valid = check_first_start(s, /*joins=*/true); !valid) return failure(valid.error());
+  if (const auto pending = describe_pending_join(s.cluster.data_dir)) return failure(*pending);
   auto prepared = unwrap(prepare_node(s.cluster, local_host()));
   // A node whose certificate has expired joins again and keeps its saved options.
   if (auto known = load_instance(prepared.data_dir)) {
@@ -212,6 +213,7 @@ int run_up(start_settings s, const std::vector<std::string>& arguments) {
   if (const auto settled = settle_components(s, false); !settled) return fail(s, settled.error().message());
   if (!load_instance(s.cluster.data_dir))
     if (const auto valid = check_first_start(s, /*joins=*/false); !valid) return fail(s, valid.error().message());
+  if (const auto pending = describe_pending_join(s.cluster.data_dir)) return fail(s, *pending);
   auto config = complete(s.cluster, local_host());
   if (!config) return fail(s, config.error().message());
   if (s.ready_fd < 0) warn_about_overlaps(*config);
