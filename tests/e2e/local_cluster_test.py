@@ -122,7 +122,11 @@ def test_a_cluster_is_created_stopped_started_and_deleted(c):
                 expect_in("welcome", m.run(*in_client, "timeout", "30", "wget", "-qO-", f"http://{MACHINE_ADDRESS}:9000"))
 
             # The node's lock has a PID of its own namespace.
-            expect_in("did not exit", m.fails("down", "--data-dir", str(m.clusters / "dev/2/data")))
+            second = ("--data-dir", str(m.clusters / "dev/2/data"))
+            expect_in("run 'troupe cluster stop dev'", m.fails("down", *second))
+            expect_in("run 'troupe cluster delete dev'", m.fails("down", "--purge", *second))
+            expect_in("belongs to the local cluster dev", m.run("status", *second))
+            expect("pid" not in json.loads(m.run("status", "-o", "json", *second)), "the PID means another process here")
             m.run("cluster", "stop", "dev")
             expect_equal((m.statuses(), m.state()), ({"dev": "Stopped"}, before))
             m.run("cluster", "start", "dev")

@@ -5,6 +5,7 @@
 #include "policies/framework/command_error.hpp"
 #include "policies/text/formats.hpp"
 #include "policies/text/strings.hpp"
+#include "tools/local_cluster/spec_file.hpp"
 #include "tools/options/text_file.hpp"
 #include <cstring>
 #include <fcntl.h>
@@ -19,7 +20,6 @@ namespace {
 
 namespace json = api::json;
 
-constexpr const char* spec_file = "/local-cluster.json";
 /// Older versions would ignore registries and node settings, so only a cluster without them has the basic format.
 constexpr int basic_format = 1, extended_format = 2;
 constexpr std::size_t name_max = 50; ///< With a one-digit number, it gives the longest valid node name.

@@ -8,9 +8,11 @@
 #include "actors/runtime/interface/host_logs.hpp"
 #include "actors/runtime/program_settings.hpp"
 #include "policies/framework/command_error.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/error.hpp"
 #include "tools/inspect/problems.hpp"
 #include "tools/local_cluster/current.hpp"
+#include "tools/local_cluster/spec_file.hpp"
 #include "tools/options/output.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/run.hpp"
@@ -112,6 +114,35 @@ std::string folder_of(const std::string& data_dir) {
   return std::filesystem::weakly_canonical(data_dir, error).string();
 }
 
+struct owning_cluster {
+  std::string name;
+  std::string variables; ///< The start of a shell command that finds the cluster
+
+  [[nodiscard]] std::string command(std::string_view verb) const {
+    return fmt::format("{}troupe cluster {} {}", variables, verb, name);
+  }
+};
+
+/// Returns the local cluster of a running node. Inside that node, where the process ID is valid, it returns nothing.
+std::optional<owning_cluster> cluster_around(const std::string& folder, std::optional<pid_t> pid) {
+  const auto directory = std::filesystem::path(folder).parent_path().parent_path();
+  std::error_code error;
+  if (!pid || !std::filesystem::exists(directory.string() + local_cluster::spec_file, error) ||
+      node_process(*pid, folder))
+    return std::nullopt;
+  owning_cluster out{directory.filename().string(), ""};
+  if (const auto clusters = directory.parent_path().string();
+      clusters != folder_of(local_cluster::clusters_directory()))
+    out.variables = fmt::format("TROUPE_CLUSTERS_DIR={} ", text::shell_word(clusters));
+  return out;
+}
+
+std::string failed_stop_text(pid_t pid, const std::string& folder) {
+  if (node_process(pid, folder)) return fmt::format("process {} did not exit, even after SIGKILL", pid);
+  return fmt::format("cannot find the process of the node in {}; if it runs in a container, stop that container",
+                     folder);
+}
+
 int run_down(const down_settings& s) {
   const auto folder = folder_of(s.data_dir);
   auto config = load_instance(folder);
@@ -122,6 +153,10 @@ int run_down(const down_settings& s) {
   const auto pid = running_in(folder);
   if (pid && ::access((folder + "/lock").c_str(), W_OK) != 0 && errno == EACCES)
     return complain(fmt::format("the node in {} belongs to another user: run this command with sudo", folder));
+  if (const auto cluster = cluster_around(folder, pid))
+    return complain(fmt::format("the node in {} belongs to the local cluster {}; to {} that cluster, run '{}'", folder,
+                                cluster->name, s.deletes == deletion::nothing ? "stop" : "delete",
+                                cluster->command(s.deletes == deletion::nothing ? "stop" : "delete")));
   if (s.deletes != deletion::nothing && !is_data_dir(folder))
     return complain(describe_pending_join(folder).value_or(folder + " is not a cluster's data directory") +
                     "; nothing was deleted");
@@ -131,7 +166,7 @@ int run_down(const down_settings& s) {
   // The unit stops first, because systemd would restart a process that exits unexpectedly.
   if (config) stop_unit(config->instance);
   if (auto still = running_in(folder); still && !stop_process(*still, folder))
-    return complain(fmt::format("process {} did not exit, even after SIGKILL", *still));
+    return complain(failed_stop_text(*still, folder));
   // A purge also deletes a directory whose cluster.json is damaged, and a reset can be repeated.
   if (!config && s.deletes != deletion::everything) {
     if (std::filesystem::exists(folder + "/cluster.json")) return complain(config.error().message());
@@ -156,11 +191,13 @@ int run_down(const down_settings& s) {
 int run_status(const std::string& data_dir, const std::string& format, bool needs_ready) {
   auto folder = folder_of(data_dir);
   auto pid = running_in(folder);
+  const auto cluster = cluster_around(folder, pid);
   auto removed = noted_removal(folder);
   const auto health = pid ? inspect::local_health(folder) : policies::inspection::health_report();
   if (is_document(format)) {
     json::object document{{"dataDir", folder}, {"running", pid.has_value()}};
-    if (pid) document["pid"] = *pid;
+    if (pid && !cluster) document["pid"] = *pid;
+    if (cluster) document["cluster"] = cluster->name;
     if (auto config = load_instance(folder)) document["node"] = instance_document(*config);
     if (health.checked > 0) document["problems"] = policies::inspection::problem_documents(health.problems);
     if (!health.unchecked.empty()) document["problemsError"] = health.unchecked.begin()->second;
@@ -170,7 +207,11 @@ int run_status(const std::string& data_dir, const std::string& format, bool need
     }
     print_document(document, format);
   } else if (pid) {
-    fmt::print("running in {} (process {})\n", folder, *pid);
+    if (cluster)
+      fmt::print("running in {}\nThe node belongs to the local cluster {}. To stop that cluster, run '{}'.\n", folder,
+                 cluster->name, cluster->command("stop"));
+    else
+      fmt::print("running in {} (process {})\n", folder, *pid);
     if (const auto config = load_instance(folder)) fmt::print("{}", placement_lines(*config));
     const auto pending = describe_pending_join(folder);
     fmt::print("{}", pending ? *pending + "\n" : health_text(health));
