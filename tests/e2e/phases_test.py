@@ -71,4 +71,4 @@ def test_a_trace_names_failures(k: Kubectl) -> None:
     expect_in("/stuck: FailedScheduling: 0/", str(stuck["observations"]))
 
     missing = pod("missing", IDLE, image="absent:1", imagePullPolicy="Never")
-    expect_in("Backoff after ErrImageNeverPull", phase_seconds(json.loads(run_traced(k, "4s", *run_pod(missing)).stdout)))
+    expect_in("ErrImageNeverPull backoff", phase_seconds(json.loads(run_traced(k, "4s", *run_pod(missing)).stdout)))

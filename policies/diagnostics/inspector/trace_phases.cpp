@@ -57,7 +57,7 @@ std::optional<phase_title> title_of_pod_step(const aligned_span& span) {
       {pod_step::start_container, "Container {} started", "Starting container {}"},
       {pod_step::run_container, "Container {} ran", "Running container {}"},
       {pod_step::restart_backoff, "Restart backoff of {}", "Restart backoff of {}"},
-      {pod_step::retry_backoff, "Backoff after {}", "Backoff after {}"},
+      {pod_step::retry_backoff, "{} backoff", "{} backoff"},
       {pod_step::container_failed, "Container {}", "Container {}"},
       {pod_step::initial_delay, "initialDelaySeconds of {}", "initialDelaySeconds of {}"},
       {pod_step::post_start_hook, "postStart hook of {}", "postStart hook of {}"},

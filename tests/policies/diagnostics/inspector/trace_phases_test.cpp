@@ -132,7 +132,7 @@ TEST(trace_phases, a_backoff_is_not_time_of_the_failed_step) {
   b.step("pod", "find image", "web:2").failed = true;
   b.step("pod", "retry backoff", "ErrImageNeverPull");
   b.step("pod", "wake", "", 5'000, tracing::category::timer);
-  EXPECT_THAT(b.names(), testing::IsSupersetOf({"Finding image web:2", "Backoff after ErrImageNeverPull"}));
+  EXPECT_THAT(b.names(), testing::IsSupersetOf({"Finding image web:2", "ErrImageNeverPull backoff"}));
   EXPECT_GT(build_waterfall(b.trace, false).phases.back().duration_ns, 5'000 * trace_ms);
 }
 
