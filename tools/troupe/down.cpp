@@ -119,7 +119,7 @@ struct owning_cluster {
   std::string variables; ///< The start of a shell command that finds the cluster
 
   [[nodiscard]] std::string command(std::string_view verb) const {
-    return fmt::format("{}troupe cluster {} {}", variables, verb, name);
+    return fmt::format("{}troupe {} {}", variables, verb, name);
   }
 };
 
@@ -156,7 +156,7 @@ int run_down(const down_settings& s) {
   if (const auto cluster = cluster_around(folder, pid))
     return complain(fmt::format("the node in {} belongs to the local cluster {}; to {} that cluster, run '{}'", folder,
                                 cluster->name, s.deletes == deletion::nothing ? "stop" : "delete",
-                                cluster->command(s.deletes == deletion::nothing ? "stop" : "delete")));
+                                cluster->command(s.deletes == deletion::nothing ? "cluster stop" : "cluster delete")));
   if (s.deletes != deletion::nothing && !is_data_dir(folder))
     return complain(describe_pending_join(folder).value_or(folder + " is not a cluster's data directory") +
                     "; nothing was deleted");
@@ -193,7 +193,8 @@ int run_status(const std::string& data_dir, const std::string& format, bool need
   auto pid = running_in(folder);
   const auto cluster = cluster_around(folder, pid);
   auto removed = noted_removal(folder);
-  const auto health = pid ? inspect::local_health(folder) : policies::inspection::health_report();
+  // The ports of a local cluster's node are in another network namespace.
+  const auto health = pid && !cluster ? inspect::local_health(folder) : policies::inspection::health_report();
   if (is_document(format)) {
     json::object document{{"dataDir", folder}, {"running", pid.has_value()}};
     if (pid && !cluster) document["pid"] = *pid;
@@ -206,12 +207,11 @@ int run_status(const std::string& data_dir, const std::string& format, bool need
       document["removalNoted"] = *removed;
     }
     print_document(document, format);
+  } else if (cluster) {
+    fmt::print("running in {}\nThe node belongs to the local cluster {}.\nShow its health with: {}\nStop it with: {}\n",
+               folder, cluster->name, cluster->command("status --cluster"), cluster->command("cluster stop"));
   } else if (pid) {
-    if (cluster)
-      fmt::print("running in {}\nThe node belongs to the local cluster {}. To stop that cluster, run '{}'.\n", folder,
-                 cluster->name, cluster->command("stop"));
-    else
-      fmt::print("running in {} (process {})\n", folder, *pid);
+    fmt::print("running in {} (process {})\n", folder, *pid);
     if (const auto config = load_instance(folder)) fmt::print("{}", placement_lines(*config));
     const auto pending = describe_pending_join(folder);
     fmt::print("{}", pending ? *pending + "\n" : health_text(health));
@@ -219,6 +219,7 @@ int run_status(const std::string& data_dir, const std::string& format, bool need
     fmt::print("not running in {}\n", folder);
   }
   if (removed && !is_document(format)) fmt::print("{}\n", removed_text(folder));
+  if (cluster && needs_ready) return complain("--ready cannot check a node of a local cluster");
   if (pid && needs_ready)
     if (const auto ready = inspect::check_local_readiness(folder); !ready) return complain(ready.error().message());
   return pid ? 0 : 1;
