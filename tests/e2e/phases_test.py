@@ -4,6 +4,7 @@ import json
 from subprocess import CompletedProcess
 from typing import Any
 
+from diagnosis_oracle import breaks
 from harness import IDLE, Kubectl, container, expect, expect_in, expect_not_in, pod, run_command
 
 RUNS = "once"
@@ -59,6 +60,7 @@ def test_a_trace_names_the_initial_delay(k: Kubectl) -> None:
     expect(phases.get("initialDelaySeconds of main", 0) > phases["Readiness probe of main"], str(phases))
 
 
+@breaks("ExitedWithError", "ErrImageNeverPull", "NodeAffinity")
 def test_a_trace_names_failures(k: Kubectl) -> None:
     exited = traced(k, *run_pod(pod("exits", "exit 3", spec={"restartPolicy": "Never", "readinessGates": GATES})))
     expect_in("/exits: exited with code 3", str(exited["observations"]))
