@@ -155,7 +155,7 @@ void scheduler_state::report(const scheduling::pod_ptr& pod, const scheduling::r
   tracing::set_failed();
   if (tracing::is_active()) {
     const tracing::scope traced(tracing::current(), tracing::pod_step::observation, tracing::category::timer);
-    tracing::set_detail(fmt::format("pod {}: FailedScheduling: {}", pod->key.text(), why.message));
+    tracing::set_detail(fmt::format("pod {}: FailedScheduling; see 'troupe inspect why'", pod->key.text()));
   }
   env->note({"", "pods"}, pod->key, policies::inspection::stage::reported, "scheduler",
             "FailedScheduling: " + why.message);

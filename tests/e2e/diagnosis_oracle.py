@@ -100,6 +100,13 @@ def check_scan(connect, namespace, earlier):
     counts[wait_for("a diagnosis that agrees with the test", agrees)] += 1
 
 
+def is_stopped(fleet, host):
+    """`troupe join` and `--detach` exit, and leave the node running."""
+    if fleet.processes[host].running():
+        return False
+    return not host.pid or host.call(fleet.bench.troupe, "status", "--data-dir", host.data).returncode != 0
+
+
 def check_fleet(fleet):
     """A node that the test has left stopped needs no declaration, but the diagnosis must name it."""
     serving = fleet.serving()
@@ -107,7 +114,7 @@ def check_fleet(fleet):
     if not getattr(current, "test", None) or not serving or fleet.programs:
         return
     connect = functools.partial(fleet.objects, serving[0])
-    stopped = {host.name for host, process in fleet.processes.items() if not process.running()}
+    stopped = {host.name for host in fleet.processes if is_stopped(fleet, host)}
     if stopped:
         scan = read_scan(connect, None)
         if scan is None:

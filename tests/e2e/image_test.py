@@ -116,7 +116,6 @@ def test_images_are_volumes(k):
     k.run("delete", "pod", "image-volume", "--wait=false")
 
 
-@breaks("ErrImageNeverPull")
 def test_never_pull(k):
     k.apply(pod("never", image="docker.io/library/absent:1", imagePullPolicy="Never"))
     wait_for("its reason", lambda: waiting(k, "never").get("reason") == "ErrImageNeverPull")
@@ -124,7 +123,6 @@ def test_never_pull(k):
     k.run("delete", "pod", "never", "--wait=false")
 
 
-@breaks("InvalidImageName", "ImagePull")
 def test_bad_names_and_dead_registries(k):
     k.apply(pod("unreachable", image="127.0.0.1:1/none:1"), pod("odd", image="team/UPPER:1"))
     wait_for("a pull error", lambda: waiting(k, "unreachable").get("reason") in ("ErrImagePull", "ImagePullBackOff"))

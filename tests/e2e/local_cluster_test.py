@@ -126,7 +126,7 @@ def test_a_cluster_is_created_stopped_started_and_deleted(c):
             expect_in("run 'troupe cluster stop dev'", m.fails("down", *second))
             expect_in("run 'troupe cluster delete dev'", m.fails("down", "--purge", *second))
             expect_in("belongs to the local cluster dev", m.run("status", *second))
-            expect("pid" not in json.loads(m.run("status", "-o", "json", *second)), "the PID means another process here")
+            expect_equal(json.loads(m.run("status", "-o", "json", *second))["cluster"], "dev")
             m.run("cluster", "stop", "dev")
             expect_equal((m.statuses(), m.state()), ({"dev": "Stopped"}, before))
             m.run("cluster", "start", "dev")

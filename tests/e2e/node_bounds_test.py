@@ -30,7 +30,8 @@ def ports_of_the_node_stay_free(k, host):
     k.apply(*(balancer(port) for port in range(31100, 31140)))
     wait_for("the health check ports", lambda: "0.0.0.0:31139" in host.run("ss", "-ltnH"))
     expect_equal(host.run("ss", "-ltnH", "sport = :22").strip(), "")
-    threads = host.run("sh", "-c", "cat /proc/[0-9]*/task/*/comm 2>/dev/null; true").split()
+    threads = host.run("sh", "-c", f"cat /proc/{host.processes[0].pid}/task/*/comm 2>/dev/null; true").split()
+    expect_in("http/0", threads)
     expect(sum(name.startswith("http") for name in threads) < 20, threads)
 
 

@@ -70,7 +70,7 @@ def test_a_trace_names_failures(k: Kubectl) -> None:
     expect_in("Rejected: 404 Not Found", phase_seconds(rejected))
 
     stuck = json.loads(run_traced(k, "3s", *run_pod(pod("stuck", IDLE, spec={"nodeSelector": {"a": "b"}}))).stdout)
-    expect_in("/stuck: FailedScheduling: 0/", str(stuck["observations"]))
+    expect_in("/stuck: FailedScheduling", str(stuck["observations"]))
 
     missing = pod("missing", IDLE, image="absent:1", imagePullPolicy="Never")
     expect_in("ErrImageNeverPull backoff", phase_seconds(json.loads(run_traced(k, "4s", *run_pod(missing)).stdout)))

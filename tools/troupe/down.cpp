@@ -197,7 +197,7 @@ int run_status(const std::string& data_dir, const std::string& format, bool need
   const auto health = pid && !cluster ? inspect::local_health(folder) : policies::inspection::health_report();
   if (is_document(format)) {
     json::object document{{"dataDir", folder}, {"running", pid.has_value()}};
-    if (pid && !cluster) document["pid"] = *pid;
+    if (pid) document["pid"] = *pid;
     if (cluster) document["cluster"] = cluster->name;
     if (auto config = load_instance(folder)) document["node"] = instance_document(*config);
     if (health.checked > 0) document["problems"] = policies::inspection::problem_documents(health.problems);

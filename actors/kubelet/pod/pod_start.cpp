@@ -47,11 +47,12 @@ bool wants_devices(const api::object& pod) {
 }
 
 /// The wait for the next attempt is a step of its own, so that it does not count as time of the failed step.
+/// The error's message is left out, because a user who reads traces may lack access to the pod's Events.
 void trace_failed_start(const pod_context& context, std::string_view part, std::string_view reason,
-                        std::string_view message, api::duration backoff) {
+                        api::duration backoff) {
   if (!tracing::is_active()) return;
   trace_observation(tracing::current(),
-                    fmt::format("{} of pod {}: {}: {}", part, context.pod->key().text(), reason, message));
+                    fmt::format("{} of pod {}: {}; see 'troupe inspect why'", part, context.pod->key().text(), reason));
   if (backoff > api::duration::zero()) trace_step(pod_step::retry_backoff, reason);
 }
 
@@ -444,7 +445,7 @@ task<> start_sandbox(pod_context& context, const start_services& services) {
     tracing::set_failed();
     if (!failure->event_reason.empty()) {
       context.event(true, failure->event_reason, failure->message);
-      trace_failed_start(context, "sandbox", failure->event_reason, failure->message, failure->backoff);
+      trace_failed_start(context, "sandbox", failure->event_reason, failure->backoff);
     }
     context.record.sandbox_hold_until = context.steady_now() + failure->backoff;
   }
@@ -481,8 +482,7 @@ task<> start_container(pod_context& context, const start_services& services, nod
   }
   if (failure) {
     tracing::set_failed();
-    trace_failed_start(context, "container " + planned.name, failure->waiting_reason, failure->message,
-                       failure->backoff);
+    trace_failed_start(context, "container " + planned.name, failure->waiting_reason, failure->backoff);
     record.waiting_reason = failure->waiting_reason;
     record.waiting_message = failure->message;
     if (failure->backoff > api::duration::zero()) record.hold_until = context.steady_now() + failure->backoff;

@@ -114,7 +114,7 @@ struct trace_waterfall {
   std::vector<time_contributor> contributors{}; ///< Largest first
   // Older servers do not send the following fields.
   std::vector<waterfall_phase> phases{};
-  std::vector<std::string> observations{}; ///< CPU throttling and pressure on hosts while pods started
+  std::vector<std::string> observations{}; ///< Errors, CPU throttling and pressure while pods started
   std::optional<std::int64_t> pod_count{};
   std::optional<bool> unchanged{}; ///< True if no object was written
 

@@ -195,6 +195,9 @@ std::optional<observed_reason> failure_explainer::lookup() const {
   const bool has_namespace = is_cluster_name || object("namespaces", {}, ns);
   if (const auto* service = labels.size() == 2 ? object("services", pod_.ns(), labels[1]) : nullptr)
     return existing_service(*service, labels[0]);
+  if (labels.size() == 2 && !has_namespace && labels[1] == pod_.spec().subdomain())
+    if (const auto* peers = get("services", pod_.ns(), labels[1]); peers && !*peers && peers->error().code == 404)
+      return missing_service(labels[1], pod_.ns());
   const auto* answer = get("services", ns, name);
   const bool is_missing = answer && !*answer && answer->error().code == 404;
   return is_missing && has_namespace ? missing_service(name, ns) : unknown_name();
