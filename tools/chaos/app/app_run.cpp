@@ -206,9 +206,10 @@ cluster_diagnosis diagnose_namespaces(const target_cluster& cluster, const std::
     };
     const auto printed = why("table");
     if (printed.code != problems_found) continue;
+    const auto rows = api::parse_or_null(why("json").out);
+    if (rows.is_array() && rows.get_array().empty()) continue; // Pods that are only starting also give that status.
     out.text += printed.out + printed.err;
-    if (const auto rows = api::parse_or_null(why("json").out); rows.is_array())
-      std::ranges::copy(rows.get_array(), std::back_inserter(out.problems));
+    if (rows.is_array()) std::ranges::copy(rows.get_array(), std::back_inserter(out.problems));
   }
   return out;
 }
