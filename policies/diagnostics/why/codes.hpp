@@ -172,6 +172,7 @@ inline constexpr const char* wrong_resource_name = "WrongResourceName";
 namespace troupe::policies::inspection::details {
 
 inline constexpr const char* backend = "Backend";
+inline constexpr const char* binding = "Binding";
 inline constexpr const char* blocking = "Blocking";
 inline constexpr const char* certificate = "Certificate";
 inline constexpr const char* claim_in_use = "ClaimInUse";

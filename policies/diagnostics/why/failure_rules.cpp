@@ -393,6 +393,7 @@ void add_permission_reasons(std::vector<reason>& reasons, const evidence& e, not
     if (denied->text.find(addition) == std::string::npos)
       denied->text.insert(denied->text.size() - denied->context_bytes, addition);
     if (!fix.empty()) denied->fix = fix;
+    if (denied->detail.empty()) denied->detail = details::binding;
   };
   const setting_context at{e, *denied, notes};
   for (const auto& binding : **bindings) {

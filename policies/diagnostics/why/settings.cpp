@@ -110,9 +110,9 @@ bool is_unused_address(const reason& found, const evidence& pod, const std::vect
          });
 }
 
-/// Clients such as kubectl send requests whose denial they ignore.
+/// Clients such as kubectl send requests whose denial they ignore. A mistake in a binding sets the detail.
 bool is_tolerated_denial(const reason& found, const evidence& pod, const std::vector<reason>& reasons) {
-  return found.code == codes::request_denied && !is_notice(found) && api::is_pod_ready(pod.object) &&
+  return found.code == codes::request_denied && found.detail.empty() && api::is_pod_ready(pod.object) &&
          std::ranges::none_of(reasons, [&](const reason& each) {
            return each.object == found.object && each.ns == found.ns && (each.log || each.code == codes::restarted);
          });
