@@ -178,7 +178,8 @@ WORKLOADS = {
     ),
     "paused": broken_app("Paused", spec={"paused": True}),
     "missing-headless-service": Breakage(
-        "LookupFailed.*no Service peers", [as_kind("StatefulSet", app(repeats("nc app-1.peers 80")), serviceName="peers")]),
+        "LookupFailed.*no Service peers", [as_kind("StatefulSet", app(repeats("nc app-1.peers 80")), serviceName="peers")]
+    ),
     "job-fails": Breakage("exited with 1 .* no input", [named("batch/v1", "Job", "app", spec=job_spec("echo no input; exit 1"))]),
     "cron-job-fails": Breakage("exited with 1", [cron_job("exit 1")], [("create", "job", "once", "--from=cronjob/app")]),
     "autoscaler-without-requests": Breakage("FailedGetResourceMetric", [autoscaler("app"), app()]),

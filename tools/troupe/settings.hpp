@@ -24,8 +24,8 @@ struct start_settings {
   std::string unit;  ///< of systemd, in which this program runs; empty: none
   int ready_fd = -1; ///< where a detached program reports to the one that started it
 
-  bool discover = false;         ///< of a node that joins: find the cluster on the LAN
-  std::uint32_t discover_s = 0;  ///< How long to wait for the cluster; 0 means no limit.
+  bool discover = false;        ///< of a node that joins: find the cluster on the LAN
+  std::uint32_t discover_s = 0; ///< How long to wait for the cluster; 0 means no limit.
 
   std::string join;      ///< of a node: the string that `troupe token create` printed; "-": on standard input
   std::string join_file; ///< file with that string; empty: none

@@ -55,13 +55,7 @@ std::optional<std::string> running_progress(const evidence& e, api::time_point n
     for (const auto statuses : {pod.status().init_container_statuses(), pod.status().container_statuses()}) {
       const auto status = statuses.find_if([&](auto each) { return each.name() == container.name(); });
       if (!status.state().running() || status.ready()) continue;
-      const bool runs_to_completion =
-          pod.spec()
-              .init_containers()
-              .find_if([&](auto each) {
-                return each.name() == container.name() && !each.document().contains("restartPolicy");
-              })
-              .operator bool();
+      const bool runs_to_completion = is_init_step(pod, container.name());
       const bool is_server = e.listeners && !e.listeners.value().empty() && !has_sidecar(pod);
       if (runs_to_completion ? !is_within(status.state().running().started_at(), is_server ? step_time : work_time, now)
                              : !is_warming_up(e, container, status, now))

@@ -37,6 +37,24 @@ optional_log_cause explain_logged_error(const log_context& at, const std::vector
   return found;
 }
 
+/// Without one, the pod may only forward the errors of other processes.
+bool has_other_symptom(const evidence& pod, bool is_init, const std::vector<logged_error>& errors,
+                       const std::vector<reason>& reasons) {
+  const auto involves_dependency = [&](const logged_error& error) {
+    const auto terms = terms_in(error.line, "-");
+    return std::ranges::any_of(pod.dependencies, [&](const dependency& each) {
+      return !each.is_certain || std::ranges::count(terms, each.name) > 0;
+    });
+  };
+  const auto is_problem = [](const api::json::value& failure) { return !api::bool_at(failure, {"notice"}); };
+  // The repeated errors of an init container show why it does not finish.
+  const bool is_starting = !is_init && std::ranges::any_of(reasons, [&](const reason& each) {
+    return is_reason_of(each, pod.object) && each.code == codes::in_progress;
+  });
+  return (!api::is_pod_ready(pod.object) && !is_starting) || std::ranges::any_of(errors, involves_dependency) ||
+         std::ranges::any_of(api::list_at(pod.failures, {"reasons"}), is_problem);
+}
+
 } // namespace
 
 std::string_view log_examiner::read(const evidence& pod, const log_source& source) {
@@ -77,12 +95,7 @@ void log_examiner::examine_container(const evidence& pod, corev1::container cont
     return;
   const auto log = without_color_codes(read(pod, source));
   const auto lines = parse_logged_lines(log);
-  const bool is_init = view.spec()
-                           .init_containers()
-                           .find_if([&](auto each) {
-                             return each.name() == container.name() && !each.document().contains("restartPolicy");
-                           })
-                           .operator bool();
+  const bool is_init = is_init_step(view, container.name());
   const auto errors = has_crashed ? final_errors(lines) : ongoing_errors(lines, now_);
   const auto report = [&](const logged_error& error, const log_cause& cause, const char* detail) {
     reason found{name_of(pod.object),
@@ -101,21 +114,7 @@ void log_examiner::examine_container(const evidence& pod, corev1::container cont
   const bool is_blocked = std::ranges::any_of(reasons, [&](const reason& each) {
     return is_reason_of(each, view) && each.code == codes::connection_dropped && !is_notice(each);
   });
-  // A ready pod may only forward the errors of other processes.
-  const auto involves_dependency = [&](const logged_error& error) {
-    const auto terms = terms_in(error.line, "-");
-    return std::ranges::any_of(pod.dependencies, [&](const dependency& each) {
-      return !each.is_certain || std::ranges::count(terms, each.name) > 0;
-    });
-  };
-  const auto is_problem = [](const api::json::value& failure) { return !api::bool_at(failure, {"notice"}); };
-  // The repeated errors of an init container show why it does not finish.
-  const bool is_starting = !is_init && std::ranges::any_of(reasons, [&](const reason& each) {
-    return is_reason_of(each, view) && each.code == codes::in_progress;
-  });
-  const bool is_suspect = has_crashed || (!api::is_pod_ready(view) && !is_starting) ||
-                          std::ranges::any_of(errors, involves_dependency) ||
-                          std::ranges::any_of(api::list_at(pod.failures, {"reasons"}), is_problem);
+  const bool is_suspect = has_crashed || has_other_symptom(pod, is_init, errors, reasons);
   for (const auto& error : errors) {
     const auto cause = explain_logged_error({pod, view, container, error, notes_, now_}, reasons);
     if (!cause) continue;

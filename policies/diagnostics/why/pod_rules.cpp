@@ -274,6 +274,12 @@ bool has_sidecar(corev1::pod pod) {
                              [](auto each) { return each.document().contains("restartPolicy"); });
 }
 
+bool is_init_step(corev1::pod pod, std::string_view container) {
+  return std::ranges::any_of(pod.spec().init_containers(), [&](auto each) {
+    return each.name() == container && !each.document().contains("restartPolicy");
+  });
+}
+
 void check_pod(findings& out) {
   const corev1::pod pod = out.subject.object;
   const auto status = pod.status();

@@ -18,6 +18,8 @@ using kind_rules = void (*)(findings&);
 // pod_rules.cpp
 void check_pod(findings& out);
 [[nodiscard]] bool has_sidecar(corev1::pod pod);
+/// Whether this is an init container that must exit before the next one starts.
+[[nodiscard]] bool is_init_step(corev1::pod pod, std::string_view container);
 
 // addon_rules.cpp
 void check_runtime_socket(findings& out);

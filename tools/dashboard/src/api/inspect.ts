@@ -14,7 +14,7 @@ export interface Reason {
   message: string;
   fix?: string;
   log?: string[];
-  evidence?: {source: string; time: string};
+  evidence?: { source: string; time: string };
   logTruncated?: boolean;
   rootCause?: boolean;
   notice?: boolean;

@@ -143,7 +143,7 @@ export const en = {
   uncordoned: "The node is schedulable again",
   drain: "Drain",
   drainHint:
-      "The node is cordoned, and its pods are evicted as PodDisruptionBudgets allow. Keep this dialog open until the drain finishes.",
+    "The node is cordoned, and its pods are evicted as PodDisruptionBudgets allow. Keep this dialog open until the drain finishes.",
   drain_stays: "Skipped",
   drain_waits: "Will be evicted",
   drain_blocked: "Blocked",
@@ -223,7 +223,7 @@ export const en = {
   components: "Components",
   component: "Component",
   componentsHint:
-      "Any component can run on any node. The scheduler and the controllers are active on one node at a time.",
+    "Any component can run on any node. The scheduler and the controllers are active on one node at a time.",
   byNode: "By node",
   byComponent: "By component",
   activeOn: "Active on",
@@ -343,7 +343,7 @@ export const en = {
   inMemory: "in memory only",
   noLeader: "No leader",
   faultsHint:
-      "Inject a fault into a node and watch the cluster recover. Each fault ends automatically within ten minutes.",
+    "Inject a fault into a node and watch the cluster recover. Each fault ends automatically within ten minutes.",
   noChaos: "No node in this cluster allows fault injection. To allow it, start a node like this:",
   underWay: "Active",
   noFaults: "No active faults",
