@@ -138,8 +138,8 @@ constexpr advice_rule advice_rules[] = {
     {codes::killed_by_probe, causes::startup_kill.id, depth::underlying,
      "Correct the probe's port, path or command. If the application starts slowly, raise its failureThreshold."},
     {codes::killed_by_probe, "", depth::underlying,
-     "If the application starts slowly, add a startupProbe. Otherwise, check the probe's port, path, command and "
-     "timeoutSeconds, and that it does not depend on other services."},
+     "Check the probe's port, path, command and timeoutSeconds, and that it does not depend on other services. If the "
+     "application starts slowly, add a startupProbe."},
     {codes::failed_post_start_hook, details::killed_container, depth::underlying,
      "Correct the container's postStart hook."},
     {codes::unexpanded_variable, "", depth::indirect, "Define the variable before the one that refers to it."},

@@ -70,9 +70,13 @@ std::optional<std::string> running_progress(const evidence& e, api::time_point n
 /// A workload has no unready pod just after it has changed, and between two steps of a rollout.
 std::optional<std::string> controller_progress(const evidence& e, api::time_point now) {
   constexpr seconds controller_time{5};
-  if (controller_of(known_kind(e.object)).empty() || !is_within(last_write(e.object), controller_time, now) ||
-      last_write(e.object) == api::time_point())
-    return std::nullopt;
+  const auto changed = last_write(e.object);
+  if (controller_of(known_kind(e.object)).empty() || changed == api::time_point()) return std::nullopt;
+  const seconds min_ready(api::int_at(e.object, {"spec", "minReadySeconds"}));
+  if (api::int_at(e.object, {"status", "readyReplicas"}) > api::int_at(e.object, {"status", "availableReplicas"}) &&
+      is_within(changed, min_ready + controller_time, now))
+    return fmt::format("its pods are ready, and become available after minReadySeconds: {}", min_ready.count());
+  if (!is_within(changed, controller_time, now)) return std::nullopt;
   return "it has just changed, and waits for its controller";
 }
 
@@ -139,6 +143,9 @@ bool is_idle_service(const evidence& e, const reason& cause) {
   const bool is_exposed = type == "NodePort" || type == "LoadBalancer";
   if (cause.code == codes::no_nodes) return true;
   if (cause.code == codes::scaled_to_zero) return !is_exposed;
+  const auto has_succeeded = [](corev1::pod pod) { return pod.status().phase() == "Succeeded"; };
+  if (cause.code == codes::no_endpoints && !e.children.empty() && std::ranges::all_of(e.children, has_succeeded))
+    return !is_exposed;
   if (cause.detail != details::no_matching_pod) return false;
   return selects_future_member(e) || (!is_exposed && std::ranges::none_of(e.pods, [&](const auto& pod) {
            return is_meant_for(e.object, pod, e.siblings);

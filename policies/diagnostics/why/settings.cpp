@@ -154,9 +154,11 @@ void add_blocked_rollout(const setting_context& at) {
   if (known_kind(at.subject.object) == "Deployment" &&
       workload.status().replicas() > workload.status().updated_replicas() &&
       at.found.object.starts_with(fmt::format("pod/{}-", workload.name())) &&
-      (detail == causes::host_port.id || detail == causes::anti_affinity.id || detail == causes::insufficient.id))
+      (detail == causes::host_port.id || detail == causes::anti_affinity.id || detail == causes::insufficient.id)) {
     at.add("the rollout keeps the old pods until this one is ready, because of its",
            quote_fields(workload.spec(), {"strategy"}));
+    at.found.fix = "Let the rollout stop an old pod first, with maxSurge: 0 and maxUnavailable: 1, or add a node.";
+  }
 }
 
 } // namespace
@@ -165,7 +167,8 @@ std::string quote_fields(api::view object, std::initializer_list<std::string_vie
   std::vector<std::string> parts;
   for (const auto name : names)
     if (const auto* value = object.document().if_contains(name)) {
-      const auto all = text::replace_all(api::json::serialize(*value), "\"", "");
+      // Without its quotes, an empty string would vanish, as in apiGroups: [""].
+      const auto all = text::replace_all(text::replace_all(api::json::serialize(*value), "\"\"", "''"), "\"", "");
       parts.push_back(fmt::format("{}: {}{}", name, text::first_bytes(all, quoted_bytes_max),
                                   all.size() > quoted_bytes_max ? "..." : ""));
     }

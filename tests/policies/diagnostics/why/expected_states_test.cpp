@@ -90,6 +90,17 @@ TEST(expected_states, a_gated_pod_may_wait_in_its_queue) {
   }
 }
 
+TEST(expected_states, min_ready_seconds_and_a_completed_job_are_no_problems) {
+  fake_api cluster;
+  cluster.add("Deployment", "web", R"("metadata": {"managedFields": [{"time": "2026-01-01T11:58:00Z"}]},
+    "spec": {"minReadySeconds": 400}, "status": {"replicas": 1, "updatedReplicas": 1, "readyReplicas": 1,
+    "conditions": [{"type": "Available", "status": "False", "reason": "MinimumReplicasUnavailable"}]})");
+  cluster.add("Pod", "p", R"("metadata": {"labels": {"job": "j"}}, "status": {"phase": "Succeeded"})");
+  cluster.add("Service", "j", R"("spec": {"selector": {"job": "j"}})");
+  EXPECT_THAT(diagnosis_text(cluster.diagnose("deploy/web")), HasSubstr("InProgress: its pods are ready"));
+  EXPECT_EQ(cluster.cause("svc/j"), "none");
+}
+
 /// The namespace has one pod, and a Service that selects it if `is_served`.
 std::string cause_for_selector(std::string_view selector, bool is_served, demand use = demand::unknown) {
   fake_api cluster;
