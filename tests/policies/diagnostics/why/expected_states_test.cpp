@@ -25,7 +25,7 @@ diagnosis diagnose_starting(std::string_view probes, int age_s, const api::json:
 TEST(expected_states, a_failed_probe_is_a_problem_only_after_the_time_to_start) {
   const auto* readiness = R"("readinessProbe": {"tcpSocket": {"port": 80}, "periodSeconds": 1})";
   const auto* startup = R"("startupProbe": {"tcpSocket": {"port": 80}, "failureThreshold": 30})";
-  const auto cause = [](auto... arguments) { return fake_api::describe(diagnose_starting(arguments...).reasons); };
+  const auto cause = [](const auto&... args) { return fake_api::describe(diagnose_starting(args...).reasons); };
   const api::json::array none, other_port(1, "0.0.0.0:8080");
   EXPECT_EQ(cause(readiness, 20, none), "none");
   EXPECT_THAT(cause(readiness, 61, none), HasSubstr("Unhealthy"));
