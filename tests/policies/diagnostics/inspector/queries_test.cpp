@@ -34,6 +34,7 @@ TEST(inspector_queries, every_kind_keeps_its_released_encoding) {
            R"({"what":"requests"})",
            R"({"trace":"ab","what":"spans"})",
            R"({"what":"spanReports","trace":"ab"})",
+           R"({"what":"load"})",
        }) {
     const auto query = decode_query(api::parse_or_empty(released));
     kinds.insert(query.body.index());
