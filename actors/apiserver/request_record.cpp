@@ -48,7 +48,7 @@ std::string request_record::target() const {
 std::string request_record::summary() const { return request_.verb + ' ' + target(); }
 
 bool request_record::finish(int code) {
-  if (request_.verb.empty() || finished_.exchange(true)) return false;
+  if ((!env_ && request_.verb.empty()) || finished_.exchange(true)) return false;
   if (!env_) {
     count_for_client(system_, request_, code, {});
     return false;

@@ -54,7 +54,6 @@ TEST_F(request_tracer_test, a_tenant_can_neither_start_nor_join_a_trace) {
 TEST_F(request_tracer_test, a_slow_request_is_recorded_once) {
   request_record record(sys, sys.clock().now());
   authorization::attributes wanted;
-  wanted.verb = "create";
   wanted.resource = "pods";
   record.identify(env, wanted);
   record.set_webhook("slow", true);
