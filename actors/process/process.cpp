@@ -301,10 +301,10 @@ cluster_process::cluster_process(prepared_node node, process_options options)
   directory_ = system_->spawn(directory::directory);
   root_ = system_->spawn(supervisor::supervisor, root_supervisor_of(r, directory_));
   const auto& control = r.options.control;
-  const auto exited = std::make_shared<std::promise<void>>();
+  const auto exited = std::make_shared<std::promise<std::string>>();
   root_exited_ = exited->get_future();
-  root_->attach_functor([exited, control](const caf::error&) {
-    exited->set_value();
+  root_->attach_functor([exited, control](const caf::error& reason) {
+    exited->set_value(reason ? text_of(reason) : std::string());
     control->wake();
   });
 
@@ -322,9 +322,11 @@ bool cluster_process::failed() const {
   return root_exited_.wait_for(std::chrono::seconds(0)) == std::future_status::ready ||
          !resources_->damage.get().empty();
 }
-std::string cluster_process::failure_text(const std::string& otherwise) const {
-  const auto damage = resources_->damage.get();
-  return damage.empty() ? otherwise : lost_state_text(config(), damage, local_host());
+std::string cluster_process::failure_text(const std::string& summary) const {
+  if (const auto damage = resources_->damage.get(); !damage.empty())
+    return lost_state_text(config(), damage, local_host());
+  const auto cause = failed() ? root_exited_.get() : std::string();
+  return cause.empty() ? summary : fmt::format("{}: {}", summary, cause);
 }
 bool cluster_process::started_offline() const { return resources_->started_offline.get(); }
 std::string cluster_process::awaited() const {

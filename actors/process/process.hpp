@@ -54,8 +54,8 @@ public:
   void stop(const std::function<void()>& on_timeout = {});
   /// Whether the root supervisor has exited.
   [[nodiscard]] bool failed() const;
-  /// Describes the damage to the store and its fix, if that is why the node has failed.
-  [[nodiscard]] std::string failure_text(const std::string& otherwise) const;
+  /// Returns the summary with the cause. If the store is damaged, it describes the damage and its fix instead.
+  [[nodiscard]] std::string failure_text(const std::string& summary) const;
   /// Whether the node has used its saved state, because the control plane was unreachable at its start.
   [[nodiscard]] bool started_offline() const;
   /// Describes the other nodes that this one waits for, if any. Blocks for a moment.
@@ -74,7 +74,7 @@ private:
   std::unique_ptr<process_resources> resources_;
   directory::directory_actor directory_;
   caf::actor root_;
-  std::future<void> root_exited_;
+  std::shared_future<std::string> root_exited_; ///< The reason, or an empty string after a normal exit
   std::optional<inspector::stall_monitor> stall_monitor_;
   std::optional<systemd_watchdog> watchdog_;
 };

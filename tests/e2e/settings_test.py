@@ -186,3 +186,16 @@ def test_an_image_load_reports_a_full_disk(k):
         image = cluster.sample_image(os.path.dirname(k.cluster.dir))
         done = run_command(["unshare", "--mount", "sh", "-c", script, "sh", k.cluster.troupe, folder, image])
         rejected(done, "No space left on device")
+
+
+def test_a_first_start_reports_a_full_disk_at_every_step(k):
+    script = """mount -t tmpfs -o size=$3k tmpfs "$2" || exit
+        "$1" up --detach --runtime hollow --api-port 0 --link-port 0 --data-dir "$2/node" && "$1" down --data-dir "$2/node" """
+    starts = []
+    for kib in (16, 48, 96, 128, 160, 192):
+        with k.folder() as folder:
+            starts.append(run_command(["unshare", "--mount", "sh", "-c", script, "sh", k.cluster.troupe, folder, str(kib)]))
+    failed = [done for done in starts if done.returncode != 0]
+    expect(any("a component failed" in done.stderr for done in failed), "no start failed after its components had started")
+    for done in failed:
+        rejected(done, "No space left on device")

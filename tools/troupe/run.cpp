@@ -211,7 +211,7 @@ struct process_owner {
 int serve(cluster_process& cluster, process_owner& owner, const sigset_t& signals) {
   for (;;) {
     if (cluster.failed() && !owner.reverts_trial(cluster))
-      return complain(cluster.failure_text("an essential component failed repeatedly; see the log above"));
+      return complain(cluster.failure_text("an essential component failed repeatedly"));
     if (const auto status = owner.exit_if_requested(cluster, -1)) return *status;
     if (is_stop_signal(owner.wait_for_signal(signals, nullptr))) return stop_on_signal(cluster);
   }
@@ -292,7 +292,7 @@ tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cl
     }
     if (got == SIGINT || got == SIGTERM) return tl::make_unexpected(fail(s, stopped_early));
     if (cluster.failed() && !owner.reverts_trial(cluster))
-      return tl::make_unexpected(fail(s, cluster.failure_text("a component failed during startup; see the log")));
+      return tl::make_unexpected(fail(s, cluster.failure_text("a component failed during startup")));
     if (const auto status = owner.exit_if_requested(cluster, s.ready_fd)) return tl::make_unexpected(*status);
     if (progress.update(cluster, ready)) return std::move(progress.node.warnings);
     if (serving && !ready && !std::exchange(offline, true)) report_offline(cluster.config(), to, manager);

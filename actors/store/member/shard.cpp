@@ -362,7 +362,7 @@ shard_actor::behavior_type store(shard_pointer self, store_dependencies with, st
     self->quit(make_error(errc::storage_failed, std::move(reason)));
     return shard_actor::behavior_type::make_empty_behavior();
   };
-  if (with.files->log_failed()) return give_up("the raft log failed and must be reopened");
+  if (with.files->log_failed()) return give_up("cannot write the Raft log: " + with.files->log_error());
   if (!with.files->state) return give_up("a snapshot could not be installed");
   if (auto damage = with.files->damage(); !damage.empty()) return give_up(std::move(damage));
   const auto writer_id = with.files->take_over();

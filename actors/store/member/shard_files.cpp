@@ -190,7 +190,10 @@ engine::result<void> shard_files::write_log(std::span<const storage::log::record
   } catch (const std::exception& e) { // As after a failed sync, it is unknown what reached the disk.
     done = engine::failure(engine::error{engine::errc::io, e.what()});
   }
-  if (!done) log_failed_ = true;
+  if (!done && !log_failed_) {
+    log_error_ = done.error().text();
+    log_failed_ = true;
+  }
   if (!counts) return done;
   policies::inspection::sync_sample s;
   s.took_ns = static_cast<std::uint64_t>(std::max<std::int64_t>(0, (now() - begun).count()));

@@ -36,6 +36,8 @@ struct shard_files {
 
   /// A write to the log has failed. What it holds now only a new process can tell: nothing more may be done with it.
   [[nodiscard]] bool log_failed() const noexcept { return log_failed_; }
+  /// The error of the first write that failed. Requires `log_failed()`.
+  [[nodiscard]] const std::string& log_error() const noexcept { return log_error_; }
 
   /// A state that has arrived from a leader and waits beside ours; null if there is none. In memory: the state itself.
   std::shared_ptr<storage::engine::engine> incoming;
@@ -70,6 +72,7 @@ private:
   mutable std::mutex inspection_; ///< Guards `damage_` and the replacement of `state`.
   std::string damage_;
   std::atomic<bool> log_failed_ = false;
+  std::string log_error_;  ///< Written once, before `log_failed_` is set
   std::uint64_t made_ = 0; ///< incoming states of a forgetful shard, each in a place of its own
   std::mutex mutex_;
   std::uint64_t writer_ = 0;

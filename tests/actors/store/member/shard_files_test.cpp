@@ -124,6 +124,7 @@ TEST_F(shard_files_test, an_exception_during_a_write_counts_as_a_failed_write) {
   files->log = std::move(log);
   EXPECT_FALSE(files->write_log({}, [] { return std::chrono::nanoseconds{}; }).has_value());
   EXPECT_TRUE(files->log_failed());
+  EXPECT_NE(files->log_error().find("bad_alloc"), std::string::npos) << files->log_error();
 }
 
 TEST_F(shard_files_test, half_of_a_directory_is_refused) {
