@@ -19,7 +19,7 @@ struct scrubbed_change {
 engine::result<std::size_t> scrub_change(const engine::engine& store, const scrubbed_change& change,
                                          engine::batch& out) {
   const auto prefix = version_prefix(change.key), wanted = version_key(prefix, change.at);
-  const auto cursor = store.scan(kv_family, {.lower = prefix, .one_prefix = true});
+  const auto cursor = store.scan(kv_family, {.lower = prefix, .one_prefix = true, .fill_cache = false});
   std::size_t bytes_read = 0;
   cursor->seek(wanted);
   if (cursor->valid() && cursor->key() == wanted) {
@@ -46,7 +46,7 @@ engine::result<bool> state::scrub(std::size_t versions_max, std::size_t bytes_ma
   if (mark_.compacted <= 0 || (at_last && pruned_.main != mark_.compacted)) return false;
   if (auto ok = commit(); !ok) return tl::unexpected(ok.error());
   engine::batch out;
-  auto cursor = store_->scan(revision_family, {});
+  auto cursor = store_->scan(revision_family, {.fill_cache = false});
   version_at next{mark_.compacted + 1, 0};
   std::size_t done = 0, bytes_read = 0;
   for (cursor->seek(revision_key(at_last ? pruned_ : mark_.scrubbed)); cursor->valid(); cursor->next(), ++done) {
@@ -73,7 +73,7 @@ engine::result<bool> state::scrub(std::size_t versions_max, std::size_t bytes_ma
 
 engine::result<std::uint32_t> state_hash(const engine::view& store, revision at, revision compacted) {
   std::uint32_t hash = 0;
-  auto cursor = store.scan(kv_family, {});
+  auto cursor = store.scan(kv_family, {.fill_cache = false});
   std::string prefix;
   bool hidden = false; // The newest version at or below the compaction was seen: older ones do not count.
   for (cursor->seek({}); cursor->valid(); cursor->next()) {

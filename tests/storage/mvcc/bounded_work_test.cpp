@@ -93,6 +93,15 @@ TEST_F(bounded_work_test, compaction_reads_each_version_twice) {
   EXPECT_EQ(compact_all().skipped, 0U);
 }
 
+TEST_F(bounded_work_test, compaction_does_not_fill_the_block_cache) {
+  update_loop();
+  ASSERT_TRUE(kv->commit());
+  ASSERT_TRUE(engine_->flush(/*wait=*/true));
+  const auto before = engine_->memory().block_cache;
+  compact_all();
+  EXPECT_LT(engine_->memory().block_cache, before + (10 * value_bytes));
+}
+
 TEST_F(bounded_work_test, compaction_is_linear_for_a_key_that_is_deleted_and_recreated) {
   for (std::size_t i = 0; i < versions; ++i) {
     put("hot", value);
