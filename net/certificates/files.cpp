@@ -1,6 +1,5 @@
 #include "net/certificates/files.hpp"
 #include "net/owned/directory.hpp"
-#include "storage/files/batch.hpp"
 #include <cerrno>
 #include <fmt/format.h>
 #include <fstream>
@@ -10,8 +9,6 @@
 namespace troupe::net::certificates {
 
 namespace {
-
-constexpr mode_t private_mode = 0600, public_mode = 0644;
 
 tl::unexpected<error> disk_failure(std::string_view verb, const std::filesystem::path& file, const std::string& cause) {
   return failure(error_code::io, fmt::format("cannot {} {}: {}", verb, file.string(), cause));
@@ -48,12 +45,8 @@ public:
     return certificates::save_public(file, content);
   }
   error_or<> save_all(const std::vector<new_file>& files) override {
-    std::vector<storage::files::new_file> batch;
-    batch.reserve(files.size());
-    for (const auto& each : files)
-      batch.push_back({each.file, each.content, each.is_public ? public_mode : private_mode});
     const std::scoped_lock lock(writing_);
-    const auto saved = storage::files::replace_all(batch);
+    const auto saved = storage::files::replace_all(files);
     if (!saved) return failure(error_code::io, saved.error().message);
     return {};
   }
@@ -78,8 +71,9 @@ private:
 } // namespace
 
 error_or<> disk::save_all(const std::vector<new_file>& files) {
-  for (const auto& [file, content, is_public] : files)
-    if (auto saved = is_public ? save_public(file, content) : save_private(file, content); !saved) return saved;
+  for (const auto& [file, content, mode] : files)
+    if (auto saved = mode == public_mode ? save_public(file, content) : save_private(file, content); !saved)
+      return saved;
   return {};
 }
 
@@ -105,11 +99,11 @@ error_or<> save_with_mode(const std::filesystem::path& file, std::string_view te
 } // namespace
 
 error_or<> save_private(const std::filesystem::path& file, std::string_view text) {
-  return save_with_mode(file, text, private_mode);
+  return save_with_mode(file, text, disk::private_mode);
 }
 
 error_or<> save_public(const std::filesystem::path& file, std::string_view text) {
-  return save_with_mode(file, text, public_mode);
+  return save_with_mode(file, text, disk::public_mode);
 }
 
 error_or<std::string> load(const std::filesystem::path& file) {

@@ -1,6 +1,7 @@
 #pragma once
 #include "net/certificates/certificate.hpp"
 #include "net/certificates/key.hpp"
+#include "storage/files/batch.hpp"
 #include <cstdint>
 #include <filesystem>
 #include <optional>
@@ -13,6 +14,8 @@ namespace troupe::net::certificates {
 class disk {
 public:
   using path = std::filesystem::path;
+  using new_file = storage::files::new_file;
+  static constexpr mode_t private_mode = 0600, public_mode = 0644;
   virtual ~disk() = default;
 
   /// A file counts as existing unless it is known to be absent, so that `load` reports why it is unreadable.
@@ -25,11 +28,6 @@ public:
 
   [[nodiscard]] virtual error_or<> save_private(const path& file, std::string_view content) = 0;
   [[nodiscard]] virtual error_or<> save_public(const path& file, std::string_view content) = 0;
-  struct new_file {
-    path file;
-    std::string content;
-    bool is_public = false;
-  };
   /// Needs fewer flushes than a call for each file. After a failure, any of the files can still be old, but the last
   /// one is new only if all of them are.
   [[nodiscard]] virtual error_or<> save_all(const std::vector<new_file>& files);

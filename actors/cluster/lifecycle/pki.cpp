@@ -114,11 +114,11 @@ void create_missing_keys(const fs::path& directory, const leaf_requests& leaves,
     const auto created = new_authority(now);
     const certificates::credential authority{created.authority,
                                              unwrap(certificates::key::from_pem(created.authority_key))};
-    files.push_back({directory / "ca.crt", created.authority, /*is_public=*/true});
+    files.push_back({directory / "ca.crt", created.authority, node_disk::public_mode});
     for (const auto& [stem, wanted] : leaves) {
       const auto leaf = unwrap(certificates::issue(authority, wanted, {now, leaf_life}, certificates::system_random()));
       files.push_back({directory / (stem + ".key"), leaf.key.private_pem()});
-      files.push_back({directory / (stem + ".crt"), leaf.certificate_pem, /*is_public=*/true});
+      files.push_back({directory / (stem + ".crt"), leaf.certificate_pem, node_disk::public_mode});
     }
     files.push_back({directory / "ca.key", created.authority_key});
   }

@@ -165,7 +165,7 @@ error_or<> guarded_disk::save_all(const std::vector<new_file>& files) {
   const std::scoped_lock lock(mutex_);
   auto saved = disk_->save_all(files);
   for (const auto& each : files)
-    saved = remember(each.file, each.content, saved);
+    saved = remember(each.path, each.content, saved);
   return saved;
 }
 
