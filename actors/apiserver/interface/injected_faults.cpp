@@ -1,18 +1,16 @@
 #include "actors/apiserver/interface/injected_faults.hpp"
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/send.hpp"
+#include "policies/apiserver/interface/operator_requests.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::apiserver {
 
 namespace {
 
-/// Returns an empty string unless the request is a step of reconciliation. Leader election, Events and access reviews
-/// go on all the time.
+/// Returns an empty string unless the request is a step of reconciliation.
 std::string_view write_verb(const call& request) {
-  if (request.resource == "leases" || request.resource == "events" || request.resource.ends_with("reviews") ||
-      request.query.contains("dryRun"))
-    return {};
+  if (!policies::chaos::is_reconciliation_write(request.resource, request.query.contains("dryRun"))) return {};
   if (request.what == verb::create) return "create";
   if (request.what == verb::update) return "update";
   if (request.what == verb::patch) return "patch";
@@ -20,7 +18,8 @@ std::string_view write_verb(const call& request) {
 }
 
 bool reads_state(const call& request) {
-  return (request.what == verb::get || request.what == verb::list) && request.resource != "leases";
+  return (request.what == verb::get || request.what == verb::list) &&
+         policies::chaos::is_reconciliation_read(request.resource);
 }
 
 } // namespace
