@@ -13,12 +13,11 @@ HOST_PROGRAMS = "runc crun conmon nft iptables haproxy restic"
 SCRIPT_CHECKS = "sample policy ingress host_port crun time_zone backup doctor".split()
 # The PIDs of the sample image's containers, with their start times because PIDs are reused.
 PODS = "for p in $(pgrep -f '^.*sh /bin/serve'); do echo $p $(cut -d' ' -f22 /proc/$p/stat); done | sort"
-MEMORY_BY_PROCESS = """sleep 20 # The benchmark also lets the allocator release freed pages.
-for p in /proc/[0-9]*; do
+MEMORY_BY_PROCESS = """for p in /proc/[0-9]*; do
   name=$(cat $p/comm 2>/dev/null) || continue
   case $name in troupe | conmon | log-writer | kubelet) echo $name $(awk '/^Pss:/ { print $2 }' $p/smaps_rollup) ;; esac
 done"""
-ARM64_MIB_MAX = 95  # A tenth above the result in docs/reference/benchmarks.md
+ARM64_MIB_MAX = 88  # 1.25 times the memory of a new amd64 node in docs/reference/benchmarks.md
 MOUNTING_POD = """apiVersion: v1
 kind: Pod
 metadata: {name: %s}
@@ -131,6 +130,22 @@ TARBALL: Checks = {
 }
 
 
+def memory_by_process(m: Machine) -> Counter[str]:
+    usage: Counter[str] = Counter()
+    for line in m.run(MEMORY_BY_PROCESS).splitlines():
+        name, kib = line.split()
+        usage[name] += int(kib)
+    return usage
+
+
+def settled_memory(m: Machine) -> Counter[str]:
+    """Reads until the total stops falling, because the allocator releases freed pages gradually."""
+    before = memory_by_process(m)
+    while (usage := memory_by_process(m)).total() < 0.999 * before.total():
+        before = usage
+    return usage
+
+
 def arm64(page_kib: int) -> Checks:
     def check_host(m: Machine) -> None:
         found = m.run("uname -m; grep -m 1 KernelPageSize /proc/self/smaps").split()
@@ -144,10 +159,7 @@ def arm64(page_kib: int) -> Checks:
         running = len(m.run("troupe kubectl get pods -o name").split())
         m.run(f"troupe kubectl create deployment more --image docker.io/library/troupe-sample:1 --replicas {30 - running}")
         m.run("troupe kubectl rollout status deployment/more --timeout 15m", 1000)
-        usage: Counter[str] = Counter()
-        for line in m.run(MEMORY_BY_PROCESS).splitlines():
-            name, kib = line.split()
-            usage[name] += int(kib)
+        usage = settled_memory(m)
         total = usage.total() / 1024
         print(f"PSS with 30 pods: {total:.0f} MiB ({', '.join(f'{name} {kib / 1024:.0f}' for name, kib in usage.items())})")
         m.run("troupe kubectl delete deployment more --cascade=foreground", 1000)
