@@ -159,7 +159,7 @@ class Workload:
         yield self.reads("OpenAPI v2", 5, "/openapi/v2", stack, "application/com.github.proto-openapi.spec.v2@v1.0+protobuf")
         openapi, document = "OpenAPI v3 of the CRDs", "/openapi/v3/apis/monitoring.coreos.com/v1"
         yield self.reads(openapi, 5, document, stack)
-        yield self.reads(CACHED_OPENAPI, 5, document, openapi)
+        yield self.reads(CACHED_OPENAPI, 50, document, openapi)
         yield self.reads("List CRDs", 10, CRDS, stack)
         yield Memory("Memory with the stack installed")
 
