@@ -12,6 +12,7 @@ A seed fixes the actions, but not restic's file names or the exact moment of a k
 import base64
 import collections
 import contextlib
+import json
 import os
 import pathlib
 import random
@@ -24,7 +25,7 @@ from typing import NamedTuple
 from backup_destinations import Bucket, Directory, with_flipped_bit
 from backup_oracle import Oracle
 from backup_sites import FRESH, Site
-from harness import Failure, config_map, expect, expect_equal, expect_in, expect_not_in
+from harness import Failure, config_map, expect, expect_equal, expect_in, expect_not_in, wait_for
 from hosts import Hosts
 from long_tests import long_only
 
@@ -356,6 +357,9 @@ class Model:
         self.site.fleet.processes[host].kill()
         command.kill()
         self.site.start()
+        # A restore starts a trial of the settings, and a second kill would fail it.
+        settings = pathlib.Path(host.data, "stored-settings.json")
+        wait_for("the end of the trial", lambda: "trial" not in json.loads(settings.read_text()))
         self.check(self.known.lineage)
 
     @action
