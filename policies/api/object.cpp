@@ -46,6 +46,8 @@ std::int64_t parse_revision(std::string_view text) { return text::parse_integer<
 
 } // namespace
 
+object::object(json::object&& body, std::int64_t revision) : object(std::move(body), revision, nullptr) {}
+
 object::object(json::object&& body, std::int64_t revision, std::unique_ptr<document_memory> memory, source_text source)
     : source_(source), memory_(std::move(memory)), body_(std::move(body)) {
   if (revision != 0) ensure_object(body_, {"metadata"})["resourceVersion"] = std::to_string(revision);

@@ -74,9 +74,9 @@ public:
     bool partial;
   };
 
+  object(json::object&& body, std::int64_t revision);
   /// What `body` has taken from `memory` lives as long as the object.
-  object(json::object&& body, std::int64_t revision, std::unique_ptr<document_memory> memory = nullptr,
-         source_text source = {});
+  object(json::object&& body, std::int64_t revision, std::unique_ptr<document_memory> memory, source_text source = {});
   ~object();
   object(const object&) = delete;
   object& operator=(const object&) = delete;

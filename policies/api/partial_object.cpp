@@ -1,4 +1,5 @@
 #include "policies/api/partial_object.hpp"
+#include "policies/api/document_memory.hpp"
 #include "policies/api/object_pool.hpp"
 
 namespace troupe::api {

@@ -23,7 +23,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from source_tree import source_files
 
-RUFF, MYPY = "ruff==0.17.8", "mypy==2.5.0"
+RUFF, MYPY = "ruff==0.17.9", "mypy==2.5.0"
 root = pathlib.Path(__file__).resolve().parents[2]
 build = root / "build/release"
 EXEMPT, CHECKED = "tests/tidy/exempt_files", "tests/tidy/checked_files"
@@ -138,7 +138,7 @@ def compiled_checks(files: list[str]) -> list[tuple[bool, str]]:
     changed = changed_files(files, sys.argv[2] if len(sys.argv) > 2 else None)
     commands = json.loads((build / "compile_commands.json").read_text())
     defines = {f.partition("=")[0]: f for c in commands for f in shlex.split(c["command"]) if f.startswith("-D")}
-    flags = ["-std=c++20", "-w", f"-I{root}", f"-isystem{build}/generated", *defines.values()]
+    flags = ["-std=c++23", "-w", f"-I{root}", f"-isystem{build}/generated", *defines.values()]
     # Clang 20 and later reject the compile-time checks of fmt 10's format strings. The compilers still run them.
     flags.append("-DFMT_CONSTEVAL=")
     headers = "--header-filter=(" + "|".join(f.replace(".", "[.]") for f in changed) + ")$"

@@ -68,7 +68,7 @@ add_dependencies(generated_includes grpc_headers)
 function(troupe_embed_program name source user macro)
   set(bytes ${generated}/${name}_program.inc)
   add_custom_command(OUTPUT ${bytes}
-    COMMAND ${CMAKE_C_COMPILER} -Os -nostdlib -static -ffreestanding -fno-pie -no-pie -fno-stack-protector
+    COMMAND ${CMAKE_C_COMPILER} -std=gnu2x -Os -nostdlib -static -ffreestanding -fno-pie -no-pie -fno-stack-protector
             -fno-asynchronous-unwind-tables -fuse-ld=bfd -Wl,--build-id=none -s -o ${name}.bin
             -I${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/${source}
     COMMAND ${CMAKE_COMMAND} -DFROM=${name}.bin -DTO=${bytes} -P ${CMAKE_CURRENT_LIST_DIR}/Bytes.cmake

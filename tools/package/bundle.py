@@ -16,7 +16,7 @@ HERE = Path(__file__).resolve().parent
 DOCUMENTS = "share/doc/troupe"
 SAMPLE_IMAGE = f"{DOCUMENTS}/examples/sample-image.tar"
 # The launcher has no relocations to protect, and RELRO would pad each of its copies to 64 KiB on arm64.
-LAUNCHER_FLAGS = """-Os -Wall -Wextra -Werror -nostdlib -static-pie -fPIE -ffreestanding -fno-stack-protector
+LAUNCHER_FLAGS = """-std=gnu2x -Os -Wall -Wextra -Werror -nostdlib -static-pie -fPIE -ffreestanding -fno-stack-protector
     -fno-asynchronous-unwind-tables -fuse-ld=bfd -Wl,--build-id=none,-z,noexecstack,-z,norelro -s""".split()
 
 
