@@ -9,6 +9,7 @@ import signal
 
 from cluster import Cluster, sample_image
 from harness import Kubectl, Skipped, expect_equal, pod, run_command, wait_for
+from hosts import kernel
 from image_test import Registry, events_of, told, waiting
 
 RUNS = "clusters"
@@ -139,12 +140,12 @@ def test_a_hanging_provider_delays_only_matching_images(k):
         for name in ("team", "other"):
             own.apply(pod(name, image=image, imagePullPolicy="Always", spec={"serviceAccountName": name}))
         wait_for("the provider", pid_file.read_text)
-        child = os.pidfd_open(int(pid_file.read_text()))
+        child = kernel.pidfd_open(int(pid_file.read_text()))
         own.apply(pod("unrelated", image=public.push(own, "web:1"), imagePullPolicy="Always"))
         own.ready("unrelated", seconds=45)
         if os.environ.get("TROUPE_NIGHTLY") != "1":
             provider.unlink()
-            signal.pidfd_send_signal(child, signal.SIGKILL)
+            kernel.pidfd_send_signal(child, signal.SIGKILL)
         own.ready("team", "other")
         expect_equal(len(pid_file.read_text().split()), 1)
         wait_for("the exit of the provider's child", lambda: select.select([child], [], [], 0)[0], 10)

@@ -31,6 +31,17 @@ def die_with_parent():
     checked(libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL, 0, 0, 0), "prctl")
 
 
+def pidfd_open(pid):
+    """A Python that was built with old kernel headers lacks this call and the next one."""
+    fd = libc.pidfd_open(pid, 0)
+    checked(min(fd, 0), "pidfd_open")
+    return fd
+
+
+def pidfd_send_signal(fd, number):
+    checked(libc.pidfd_send_signal(fd, number, None, 0), "pidfd_send_signal")
+
+
 class network_of:
     """`with network_of(pid):` the calling thread makes its sockets in the network of that process; they stay there."""
 
