@@ -20,8 +20,9 @@ def test_a_new_node_has_loaded_only_the_listed_libraries(k):
             maps = pathlib.Path(f"/proc/{pid}/maps").read_text()
         finally:
             run_command([troupe, "down", "--purge", "--data-dir", data], timeout=90)
-    # The host's configuration selects the NSS modules, and Debian 13's RE2 needs Abseil.
-    loaded = set(re.findall(r"/lib(?!nss_|absl_)([^/\s]+)\.so", maps))
+    # The host's configuration selects the NSS modules, and Debian 13's RE2 needs Abseil. A libstdc++ from outside Debian may
+    # need glibc's empty libdl.
+    loaded = set(re.findall(r"/lib(?!nss_|absl_|dl\.)([^/\s]+)\.so", maps))
     expect_in("c", loaded)
     if "jemalloc" not in loaded:
         raise Skipped("sanitizers load their own libraries")

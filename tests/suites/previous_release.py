@@ -25,7 +25,8 @@ def build() -> None:
         subprocess.run(["tar", "-x", "-C", tree], input=archive, check=True)
         for command in (
             ["tools/packages", "build"],
-            ["cmake", "--preset", "release", "-DTROUPE_TESTS=OFF"],
+            # That release was built with Debian's GCC, and another one may come first in PATH.
+            ["cmake", "--preset", "release", "-DTROUPE_TESTS=OFF", "-DCMAKE_CXX_COMPILER=/usr/bin/g++"],
             ["cmake", "--build", "--preset", "release", "--target", "troupe"],
         ):
             subprocess.run(command, cwd=tree, check=True)

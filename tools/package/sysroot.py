@@ -93,7 +93,10 @@ class DebianRoot:
         return self.find(name, "sbin", "bin")
 
     def library(self, name: str) -> Path:
-        return self.find(name, f"lib/{self.architecture.triplet}")
+        """ldconfig links a name to its newest version, which may come from outside Debian, such as another GCC's libstdc++."""
+        found = self.find(name, f"lib/{self.architecture.triplet}")
+        versions = (file for file in found.parent.glob(f"{name}.*") if not file.is_symlink())
+        return next(filter(self._owner_of, (found, *versions)), found)
 
     @functools.cached_property
     def _owners(self) -> dict[str, str]:
@@ -103,13 +106,15 @@ class DebianRoot:
             owners.update(dict.fromkeys((line.removeprefix("/usr") for line in listing.read_text().splitlines()), name))
         return owners
 
+    def _owner_of(self, file: Path) -> str | None:
+        return self._owners.get(f"/{file.relative_to(self.path)}".removeprefix("/usr"))
+
     def packages_of(self, files: set[Path]) -> list[Package]:
         names = set()
         for file in files:
-            path = f"/{file.relative_to(self.path)}".removeprefix("/usr")
-            if path not in self._owners:
+            if not (owner := self._owner_of(file)):
                 raise ReleaseError(f"{file} belongs to no Debian package, so its license is unknown")
-            names.add(self._owners[path])
+            names.add(owner)
         fields = "${Package}\t${Version}\t${source:Package}=${source:Version}\t${Built-Using} ${Static-Built-Using}\n"
         packages = set()
         for line in output_of("dpkg-query", f"--admindir={self.database}", "--show", "-f", fields, *names).splitlines():
