@@ -58,8 +58,9 @@ def check_restarts(k: Any, host: Any) -> None:
     wait_for("the second run", lambda: k.call("logs", "crash").stdout == "second\n")
     expect_numbers_up_to(k.run("logs", "crash", "--previous"), 30000, at_least=30000)
     uid = k.json("get", "pod", "crash")["metadata"]["uid"]
-    found = host.run(*host.inside("find", "/var/lib/kubelet/pods/", host.data, "-path", f"*/{uid}/containers/main/[0-9]"))
-    expect_equal({os.path.basename(path) for path in found.split()}, {"1"})
+    # The node uses one of these directories, and find fails if the other does not exist.
+    found = host.call(*host.inside("find", "/var/lib/kubelet/pods/", host.data, "-path", f"*/{uid}/containers/main/[0-9]"))
+    expect_equal({os.path.basename(path) for path in found.stdout.split()}, {"1"})
 
 
 def test_logs_and_writable_host_files_stay_within_their_limits(c: Any) -> None:
