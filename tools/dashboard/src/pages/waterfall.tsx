@@ -187,7 +187,7 @@ function Timeline({ trace, all, setAll }: { trace: Waterfall; all: boolean; setA
 
 /** Polls until the trace is finished, and keeps it on the page after the nodes have dropped it. */
 function useWaterfall(id: string, all: boolean) {
-  const kept = useRef<Waterfall & { all: boolean; expired: boolean }>();
+  const kept = useRef<Waterfall & { all: boolean; expired: boolean }>(null);
   const read = async () => {
     const last = kept.current;
     if (last?.spanCount && last.all === all && last.finished) return last;

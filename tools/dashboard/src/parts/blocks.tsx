@@ -10,6 +10,10 @@ import type { Answer } from "./use";
 
 // The small things that all pages are made of.
 
+export function OptionalLink({ href, children }: { href: string | undefined; children: ComponentChildren }) {
+  return href === undefined ? <a>{children}</a> : <a href={href}>{children}</a>;
+}
+
 /** The head of a page, with what can be done there. */
 export function Head(props: { title: string; hint?: string; above?: ComponentChildren; children?: ComponentChildren }) {
   useEffect(() => void (document.title = `${props.title} · ${cluster.value.name} · Troupe`), [props.title]);

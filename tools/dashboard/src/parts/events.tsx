@@ -4,7 +4,7 @@ import type { Reference, Thing } from "../api/objects";
 import { conciseCause } from "../model/causes";
 import { objectLink } from "../route";
 import { t } from "../text";
-import { Age, Badge, Note, Table } from "./blocks";
+import { Age, Badge, Note, OptionalLink, Table } from "./blocks";
 import { useObjects } from "./use";
 
 interface Event extends Thing {
@@ -67,7 +67,9 @@ export function Events(props: { ns: string; query: Query; most: number; withObje
             {props.withObjects && (
               <td>
                 <small>{about.kind}</small>{" "}
-                <a href={kind && objectLink(kind, about.namespace ?? "", about.name)}>{about.name}</a>
+                <OptionalLink href={kind && objectLink(kind, about.namespace ?? "", about.name)}>
+                  {about.name}
+                </OptionalLink>
               </td>
             )}
             <td>

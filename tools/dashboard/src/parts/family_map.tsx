@@ -5,7 +5,7 @@ import type { Thing } from "../api/objects";
 import { podsQuery } from "../api/pods";
 import { objectLink } from "../route";
 import { t } from "../text";
-import { Badge, Note } from "./blocks";
+import { Badge, Note, OptionalLink } from "./blocks";
 import { useObjects } from "./use";
 
 const mostInColumn = 12;
@@ -85,7 +85,9 @@ export function FamilyMap({ thing }: { thing: Thing }) {
                       <li key={m.id} data-id={m.id} class={m.id === self.id ? "this" : ""}>
                         <small>{m.kind}</small>
                         {m.state && <Badge text={m.state} />}
-                        <a href={kind && objectLink(kind, ns, m.name, { tab: "related" })}>{m.name}</a>
+                        <OptionalLink href={kind && objectLink(kind, ns, m.name, { tab: "related" })}>
+                          {m.name}
+                        </OptionalLink>
                       </li>
                     );
                   })}

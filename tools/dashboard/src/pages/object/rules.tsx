@@ -1,7 +1,7 @@
 import { kinds } from "../../api/kinds";
 import type { Thing } from "../../api/objects";
 import { accessRulesOf, trafficRulesOf, type Backend } from "../../model/rules";
-import { Note, Panel, Table } from "../../parts/blocks";
+import { Note, OptionalLink, Panel, Table } from "../../parts/blocks";
 import { link, objectLink } from "../../route";
 import { t } from "../../text";
 
@@ -15,7 +15,9 @@ function BackendLink({ backend, ns }: { backend: Backend; ns: string }) {
   return (
     <div>
       <span class="faint">{kind}</span>{" "}
-      <a href={type && objectLink(type, namespace, name)}>{namespace === ns ? name : `${namespace}/${name}`}</a>
+      <OptionalLink href={type && objectLink(type, namespace, name)}>
+        {namespace === ns ? name : `${namespace}/${name}`}
+      </OptionalLink>
       {port !== undefined && `:${port}`} {weight !== undefined && <small>{t("weight", weight)}</small>}
     </div>
   );

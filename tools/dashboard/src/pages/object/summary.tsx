@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import { kindOf, nameOf, pathOf } from "../../api/kinds";
 import type { Condition, Place, Thing } from "../../api/objects";
 import { podSpecOf, podsQuery } from "../../api/pods";
-import { Age, Command, Fact, Panel, Table } from "../../parts/blocks";
+import { Age, Command, Fact, OptionalLink, Panel, Table } from "../../parts/blocks";
 import { Cell } from "../../parts/grid";
 import { useTable } from "../../parts/use";
 import { link, objectLink } from "../../route";
@@ -44,7 +44,7 @@ function Facts({ place: { kind, ns, name }, thing }: { place: Place; thing: Thin
         const type = kindOf(owner.apiVersion ?? "", owner.kind);
         return (
           <Fact key={owner.uid} name={`${t("owner")} (${owner.kind})`}>
-            <a href={type && objectLink(type, ns, owner.name)}>{owner.name}</a>
+            <OptionalLink href={type && objectLink(type, ns, owner.name)}>{owner.name}</OptionalLink>
           </Fact>
         );
       })}
