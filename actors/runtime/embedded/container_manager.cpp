@@ -214,15 +214,17 @@ error_or<api::json::object> seccomp_file(const std::string& path) {
   return std::move(profile.as_object());
 }
 
-std::vector<std::string> restrictions_of_mount(const std::string& path) {
+oci::mount_facts mount_facts_of(const std::string& path) {
   constexpr unsigned long no_symlinks = 0x2000; // ST_NOSYMFOLLOW, which older C libraries lack
   struct statvfs found{};
-  std::vector<std::string> out;
-  if (::statvfs(path.c_str(), &found) != 0) return out; // The OCI runtime reports a missing source.
+  struct stat file{};
+  // The OCI runtime reports a missing source.
+  if (::statvfs(path.c_str(), &found) != 0 || ::stat(path.c_str(), &file) != 0) return {};
+  oci::mount_facts out{.device = file.st_dev};
   for (const auto& [flag, option] :
        {std::pair{ST_RDONLY, "ro"}, {ST_NOSUID, "nosuid"}, {ST_NODEV, "nodev"}, {ST_NOEXEC, "noexec"}})
-    if ((found.f_flag & flag) != 0) out.emplace_back(option);
-  if ((found.f_flag & no_symlinks) != 0) out.emplace_back("nosymfollow");
+    if ((found.f_flag & flag) != 0) out.restrictions.emplace_back(option);
+  if ((found.f_flag & no_symlinks) != 0) out.restrictions.emplace_back("nosymfollow");
   return out;
 }
 
@@ -478,7 +480,7 @@ error_or<container_record> container_manager::create(const sandbox_record& s, co
     if (auto done = add_cdi_devices(*spec, config.cdi_devices); !done) return done;
     if (auto valid = oci::check_security(s.status.config, config.secure, *spec); !valid)
       return failure("the container would violate its security context", valid.error());
-    oci::inherit_mount_restrictions(*spec, restrictions_of_mount, {where_.data, "/var/lib/kubelet"});
+    oci::inherit_mount_restrictions(*spec, mount_facts_of, {where_.data, "/var/lib/kubelet"});
     if (!config.secure.privileged) {
       if (auto done = secure_mount_points(*program, directory, *spec); !done) return done;
     } else if (const auto done = contain_nested_volumes(*program, directory, *spec); !done) {
