@@ -55,7 +55,7 @@ OLDEST_CLIENT = ("apply", "change", "crd", "create", "describe", "discovery", "e
 # These modules test what kubectl itself reads and writes, so their set-up and polling use it too.
 KUBECTL_IS_SUBJECT = ("apply", "discovery", "get", "ownership")
 # These modules compare the machine's mounts before and after a test, so they must not see those of other modules.
-OWN_MOUNTS = ("app_chaos", "local_cluster")
+OWN_MOUNTS = ("app_chaos", "chaos_power_loss", "local_cluster", "saved_cluster")
 # These modules write as fast as they can or check tight time limits, so they never run beside each other.
 ONE_AT_A_TIME = ("api_vip", "etcd", "load_balancer", "multi_host_failure", "placement", "power", "rotation", "shards", "upgrade",
                  "site_faults", "upgrade_command")
