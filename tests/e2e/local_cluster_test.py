@@ -11,6 +11,7 @@ import threading
 
 from harness import IDLE, IMAGE, deployment, expect, expect_equal, expect_in, manifest, pod, service, wait_for
 from hosts import Hosts
+from schedule import has_own_mount_namespace
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
@@ -70,6 +71,7 @@ class Machine:
         return {each["name"]: each["status"] for each in json.loads(self.run("cluster", "list", "-o", "json"))}
 
     def state(self):
+        expect(has_own_mount_namespace(), "other tests would change the mounts; add this module to OWN_MOUNTS in run.py")
         script = (
             f"ip -o link; ip route; nft list ruleset; ls /run/netns; findmnt -ln -o TARGET; pgrep -fa '{self.clusters}/[a-z]'"
         )

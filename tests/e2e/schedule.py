@@ -1,6 +1,7 @@
 """Runs jobs in parallel. A job starts as soon as a slot is free and nothing that it conflicts with is running."""
 
 import dataclasses
+import os
 import subprocess
 from collections.abc import Callable
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
@@ -35,6 +36,10 @@ def run_jobs(jobs: list[Job], slots: int) -> None:
             for future in wait(running, return_when=FIRST_COMPLETED).done:
                 del running[future]
                 future.result()
+
+
+def has_own_mount_namespace() -> bool:
+    return os.readlink("/proc/thread-self/ns/mnt") != os.readlink("/proc/self/ns/mnt")
 
 
 def in_own_mount_namespace(work: Callable[[], None]) -> None:
