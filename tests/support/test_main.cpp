@@ -1,10 +1,13 @@
 // The start of a program that has the tests of many folders. With --folder=tests/actors/dns it runs those of one.
 #include "policies/framework/invariant.hpp"
+#include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <gmock/gmock.h>
 #include <iostream>
 #include <string>
 #include <string_view>
+#include <sys/resource.h>
 
 namespace {
 
@@ -30,9 +33,21 @@ class invariant_listener : public testing::EmptyTestEventListener {
   }
 };
 
+/// The kernel sends SIGXCPU at the limit, which ctest names in its report.
+bool limit_cpu_time(const char* seconds) {
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_CPU, &limit) != 0) return false;
+  limit.rlim_cur = std::min<rlim_t>(std::strtoull(seconds, nullptr, 10), limit.rlim_max);
+  return limit.rlim_cur > 0 && ::setrlimit(RLIMIT_CPU, &limit) == 0;
+}
+
 } // namespace
 
 int main(int argc, char** argv) {
+  if (const char* seconds = std::getenv("TROUPE_CPU_SECONDS"); seconds && !limit_cpu_time(seconds)) {
+    std::cerr << "cannot limit the CPU time to TROUPE_CPU_SECONDS=" << seconds << "; set it to a positive number\n";
+    return 2;
+  }
   testing::InitGoogleMock(&argc, argv);
   constexpr std::string_view flag = "--folder=";
   if (argc > 1) {

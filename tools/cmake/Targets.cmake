@@ -110,8 +110,15 @@ function(_troupe_add_ctest name timeout labels)
     math(EXPR timeout "10 * ${timeout}") # Their timeouts are meant for the release build.
   endif()
   set(support ${CMAKE_SOURCE_DIR}/tests/support)
-  set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${timeout} ENVIRONMENT
-    "UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1:suppressions=${support}/ubsan.supp;TSAN_OPTIONS=suppressions=${support}/tsan.supp")
+  set(environment UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1:suppressions=${support}/ubsan.supp
+                  TSAN_OPTIONS=suppressions=${support}/tsan.supp)
+  if("actor" IN_LIST labels OR "simulation" IN_LIST labels)
+    # These tests compute in virtual time, and get only a small share of a core while the end-to-end tests run. Their
+    # limit is therefore CPU time. The longer timeout still ends a deadlock.
+    list(APPEND environment TROUPE_CPU_SECONDS=${timeout})
+    math(EXPR timeout "${timeout} + 1200")
+  endif()
+  set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${timeout} ENVIRONMENT "${environment}")
 endfunction()
 
 # troupe_test(name [ACTORS | OPTIMIZED] [DATA] [SOURCES files] [EXTRA files] LINKS targets [LABELS labels]
