@@ -37,7 +37,7 @@ planned_end plan_of(const std::map<std::string, std::string>& annotations) {
 planned_end plan_of(const hollow_state& s, const container_status& c) {
   const auto own = plan_of(c.config.annotations);
   const auto pod = s.sandboxes.find(c.sandbox);
-  return own.set || pod == s.sandboxes.end() ? own : plan_of(pod->second.status.config.annotations);
+  return own.set || pod == s.sandboxes.end() ? own : plan_of(pod->second.status.unpack().config.annotations);
 }
 
 /// "250m,64Mi" of an annotation: CPU and memory that a container says it uses.
@@ -51,11 +51,11 @@ void read_usage(const std::map<std::string, std::string>& annotations, std::int6
 }
 
 /// Without an annotation, half of what the container asked for.
-usage pretended_usage(const container_status& c, const sandbox_config* pod, std::int64_t ran_us) {
+usage pretended_usage(const container_status& c, const sandbox_config& pod, std::int64_t ran_us) {
   constexpr std::int64_t shares_of_core = 1024, least_milli = 1, usual_memory = 16 << 20;
   auto milli = std::max(least_milli, c.config.limits.cpu_shares * 1000 / shares_of_core / 2);
   auto memory = c.config.limits.memory_limit_bytes > 0 ? c.config.limits.memory_limit_bytes / 2 : usual_memory;
-  if (pod) read_usage(pod->annotations, milli, memory);
+  read_usage(pod.annotations, milli, memory);
   read_usage(c.config.annotations, milli, memory);
   usage out;
   // A thousandth of a core for a microsecond is a nanosecond.
@@ -70,7 +70,7 @@ usage pretended_usage(const container_status& c, const sandbox_config* pod, std:
 void hollow_state::notify(container_event::kind what, const container_status& s) {
   if (auto pod = sandboxes.find(s.sandbox);
       config.told && what != container_event::kind::removed && pod != sandboxes.end())
-    config.told(pod->second.status.config, what == container_event::kind::started);
+    config.told(pod->second.status.unpack().config, what == container_event::kind::started);
   if (subscribers.empty()) return;
   auto event = share(container_event{what, s});
   for (auto& a : subscribers) actors::notify(a, event_atom::value, event);
@@ -80,27 +80,23 @@ void hollow_state::notify(container_event::kind what, const container_status& s)
 std::string hollow_state::new_id() { return fmt::format("{:032x}{:032x}", begun_us, ++ids); }
 
 caf::result<shared<sandbox_status>> hollow_state::run_sandbox(const shared<sandbox_config>& wanted) {
-  sandbox_entry e;
-  e.status.id = new_id();
-  e.status.config = *wanted;
-  e.status.config.dns = {}; // A CRI runtime does not report this either.
-  e.status.created_us = now_us();
+  sandbox_status created{.id = new_id(), .created_us = now_us(), .config = *wanted};
+  created.config.dns = {}; // A CRI runtime does not report this either.
+  const auto id = created.id;
+  std::uint32_t host_part = 0;
   if (!wanted->host_network) {
     if (taken.size() + 3 >= hosts) // Not the network, the gateway and the broadcast address.
       return make_error(
           errc::runtime_failed,
-          fmt::format("failed to setup network for sandbox \"{}\": no IP addresses available in range set",
-                      e.status.id));
+          fmt::format("failed to setup network for sandbox \"{}\": no IP addresses available in range set", id));
     do {
-      e.address = next;
+      host_part = next;
       next = next + 2 >= hosts ? 2 : next + 1;
-    } while (!taken.insert(e.address).second);
-    for (const auto& cidr : cidrs) e.status.ips.push_back(cidr.base.plus(e.address).to_string());
+    } while (!taken.insert(host_part).second);
+    for (const auto& cidr : cidrs) created.ips.push_back(cidr.base.plus(host_part).to_string());
   }
   auto answer = self->make_promise<shared<sandbox_status>>();
-  e.making.push_back(answer);
-  auto id = e.status.id;
-  sandboxes.emplace(id, std::move(e));
+  sandboxes.emplace(id, sandbox_entry{packed(std::move(created)), host_part, {answer}});
   if (config.sandbox_delay.count() == 0)
     sandbox_made(id);
   else
@@ -112,18 +108,22 @@ void hollow_state::sandbox_made(const std::string& id) {
   auto found = sandboxes.find(id);
   if (found == sandboxes.end() || found->second.making.empty()) return;
   auto& e = found->second;
-  e.status.ready = true;
-  for (auto& p : std::exchange(e.making, {})) p.deliver(share(e.status));
+  auto current = e.status.unpack();
+  current.ready = true;
+  e.status = packed(current);
+  for (auto& p : std::exchange(e.making, {})) p.deliver(share(current));
 }
 
 void hollow_state::stop_sandbox(const std::string& id) {
   auto found = sandboxes.find(id);
   if (found == sandboxes.end()) return;
-  found->second.status.ready = false;
+  auto current = found->second.status.unpack();
+  current.ready = false;
+  found->second.status = packed(std::move(current));
   for (auto& p : found->second.making) p.deliver(make_error(errc::runtime_failed, "the sandbox was stopped"));
   found->second.making.clear();
   for (auto& [cid, c] : containers)
-    if (c.status.sandbox == id) end(cid, 128 + SIGKILL);
+    if (c.sandbox == id) end(cid, 128 + SIGKILL);
   taken.erase(std::exchange(found->second.address, 0));
 }
 
@@ -131,7 +131,7 @@ void hollow_state::remove_sandbox(const std::string& id) {
   stop_sandbox(id);
   std::vector<std::string> inside;
   for (auto& [cid, c] : containers)
-    if (c.status.sandbox == id) inside.push_back(cid);
+    if (c.sandbox == id) inside.push_back(cid);
   for (auto& cid : inside) remove(cid);
   sandboxes.erase(id);
 }
@@ -139,27 +139,26 @@ void hollow_state::remove_sandbox(const std::string& id) {
 caf::result<shared<inventory>> hollow_state::list() const {
   inventory out;
   for (auto& [id, e] : sandboxes)
-    if (e.making.empty()) out.sandboxes.push_back(e.status);
-  for (auto& [id, e] : containers) out.containers.push_back(e.status);
+    if (e.making.empty()) out.sandboxes.push_back(e.status.unpack());
+  for (auto& [id, e] : containers) out.containers.push_back(e.status.unpack());
   return share(std::move(out));
 }
 
 caf::result<container_id> hollow_state::create(const std::string& sandbox, const shared<container_config>& wanted) {
   auto found = sandboxes.find(sandbox);
-  if (found == sandboxes.end() || !found->second.status.ready)
+  if (found == sandboxes.end() || !found->second.status.unpack().ready)
     return make_error(errc::not_found, fmt::format("failed to find sandbox id \"{}\": not found", sandbox));
-  container_entry e;
-  e.status.id = new_id();
-  e.status.sandbox = sandbox;
-  e.status.created_us = now_us();
-  e.status.image_id = wanted->image_ref;
-  e.status.image_ref = wanted->image_ref;
-  e.status.config = *wanted;
+  const auto id = new_id();
+  container_status created{.id = id,
+                           .sandbox = sandbox,
+                           .created_us = now_us(),
+                           .image_id = wanted->image_ref,
+                           .image_ref = wanted->image_ref,
+                           .config = *wanted};
   // A CRI runtime does not report these either, and they are most of a container's memory.
-  e.status.config.env = decltype(wanted->env)();
-  e.status.config.mounts = decltype(wanted->mounts)();
-  auto id = e.status.id;
-  containers.emplace(id, std::move(e));
+  created.config.env.clear();
+  created.config.mounts.clear();
+  containers.emplace(id, container_entry{packed(std::move(created)), sandbox});
   return container_id{id};
 }
 
@@ -167,8 +166,9 @@ caf::result<void> hollow_state::start(const std::string& id) {
   auto found = containers.find(id);
   if (found == containers.end()) return no_container(id);
   auto& e = found->second;
-  if (e.status.state == container_state::running) return caf::unit;
-  if (e.status.state == container_state::exited)
+  const auto state = e.status.unpack().state;
+  if (state == container_state::running) return caf::unit;
+  if (state == container_state::exited)
     return make_error(errc::invalid_argument, fmt::format("container \"{}\" can no longer be started", id));
   auto answer = self->make_promise<void>();
   e.starting.push_back(answer);
@@ -182,25 +182,29 @@ caf::result<void> hollow_state::start(const std::string& id) {
 
 void hollow_state::started(const std::string& id) {
   auto found = containers.find(id);
-  if (found == containers.end() || found->second.status.state != container_state::created) return;
+  if (found == containers.end()) return;
   auto& e = found->second;
-  e.status.state = container_state::running;
-  e.status.started_us = now_us();
+  auto current = e.status.unpack();
+  if (current.state != container_state::created) return;
+  current.state = container_state::running;
+  current.started_us = now_us();
+  current.pid = static_cast<std::uint32_t>(ids % 30000 + 2);
+  e.status = packed(current);
   e.running_since = self->clock().now();
-  e.status.pid = static_cast<std::uint32_t>(ids % 30000 + 2);
   for (auto& p : std::exchange(e.starting, {})) p.deliver();
-  notify(container_event::kind::started, e.status);
-  if (const auto plan = plan_of(*this, e.status); plan.set)
+  notify(container_event::kind::started, current);
+  if (const auto plan = plan_of(*this, current); plan.set)
     self->after("container_exited", std::chrono::seconds(plan.after_seconds), [this, id] { ended_by_itself(id); });
 }
 
 void hollow_state::ended_by_itself(const std::string& id) {
-  if (auto found = containers.find(id); found != containers.end()) end(id, plan_of(*this, found->second.status).code);
+  if (auto found = containers.find(id); found != containers.end())
+    end(id, plan_of(*this, found->second.status.unpack()).code);
 }
 
 caf::result<void> hollow_state::stop(const std::string& id, std::uint32_t grace) {
   auto found = containers.find(id);
-  const bool runs = found != containers.end() && found->second.status.state == container_state::running;
+  const bool runs = found != containers.end() && found->second.status.unpack().state == container_state::running;
   if (!runs || grace == 0 || config.stop_delay.count() == 0) {
     end(id, 128 + (grace > 0 ? SIGTERM : SIGKILL));
     return caf::unit;
@@ -218,34 +222,36 @@ void hollow_state::end(const std::string& id, std::int32_t code) {
   auto& e = found->second;
   for (auto& p : e.starting) p.deliver(make_error(errc::runtime_failed, "the container was stopped before it started"));
   e.starting.clear();
-  if (e.status.state != container_state::running) return;
-  e.status.state = container_state::exited;
-  e.status.finished_us = now_us();
-  e.status.exit_code = code;
-  e.status.pid = 0;
-  e.status.reason = code == 0 ? "Completed" : "Error";
+  auto current = e.status.unpack();
+  if (current.state != container_state::running) return;
+  current.state = container_state::exited;
+  current.finished_us = now_us();
+  current.exit_code = code;
+  current.pid = 0;
+  current.reason = code == 0 ? "Completed" : "Error";
+  e.status = packed(current);
   for (auto& p : std::exchange(e.stopping, {})) p.deliver();
-  notify(container_event::kind::exited, e.status);
+  notify(container_event::kind::exited, current);
 }
 
 void hollow_state::remove(const std::string& id) {
   end(id, 128 + SIGKILL);
   auto found = containers.find(id);
   if (found == containers.end()) return;
-  notify(container_event::kind::removed, found->second.status);
+  notify(container_event::kind::removed, found->second.status.unpack());
   containers.erase(found);
 }
 
 caf::result<shared<container_status>> hollow_state::status(const std::string& id) const {
   auto found = containers.find(id);
   if (found == containers.end()) return no_container(id);
-  return share(found->second.status);
+  return share(found->second.status.unpack());
 }
 
 caf::result<exec_result> hollow_state::exec(const std::string& id, const std::vector<std::string>& command) const {
   auto found = containers.find(id);
   if (found == containers.end()) return no_container(id);
-  if (found->second.status.state != container_state::running)
+  if (found->second.status.unpack().state != container_state::running)
     return make_error(errc::invalid_argument, fmt::format("container \"{}\" is not running", id));
   return exec_result{.exit_code = 0,
                      .out = fmt::format("this node is hollow: \"{}\" was not run\n", fmt::join(command, " "))};
@@ -255,19 +261,21 @@ caf::result<shared<std::vector<container_usage>>> hollow_state::stats() const {
   std::vector<container_usage> out;
   std::map<std::string, usage> pods;
   for (auto& [id, e] : containers) {
-    if (e.status.state != container_state::running) continue;
-    auto pod = sandboxes.find(e.status.sandbox);
+    const auto current = e.status.unpack();
+    if (current.state != container_state::running) continue;
+    const auto found = sandboxes.find(e.sandbox);
+    const auto pod = found == sandboxes.end() ? sandbox_config() : found->second.status.unpack().config;
     auto ran = std::chrono::duration_cast<api::duration>(self->clock().now() - e.running_since).count();
-    auto u = pretended_usage(e.status, pod == sandboxes.end() ? nullptr : &pod->second.status.config, ran);
+    auto u = pretended_usage(current, pod, ran);
     u.sampled_us = now_us();
-    auto& whole = pods[e.status.sandbox];
+    auto& whole = pods[e.sandbox];
     whole.sampled_us = u.sampled_us;
     whole.cpu_ns += u.cpu_ns;
     whole.memory_bytes += u.memory_bytes;
     whole.working_set_bytes += u.working_set_bytes;
     whole.rss_bytes += u.rss_bytes;
     whole.processes += u.processes;
-    out.push_back({id, e.status.sandbox, std::move(u), {}, ran});
+    out.push_back({id, e.sandbox, std::move(u), {}, ran});
   }
   for (auto& [id, whole] : pods) out.push_back({{}, id, whole, {}});
   return share(std::move(out));
@@ -279,8 +287,8 @@ api::json::object describe(const hollow_state& s) {
   return {{"node", s.config.node},
           {"subscribers", s.subscribers.size()},
           {"addressesTaken", s.taken.size()},
-          {"sandboxes", listed(s.sandboxes, [](auto& each) { return describe(each.second.status); })},
-          {"containers", listed(s.containers, [](auto& each) { return describe(each.second.status); })}};
+          {"sandboxes", listed(s.sandboxes, [](auto& each) { return describe(each.second.status.unpack()); })},
+          {"containers", listed(s.containers, [](auto& each) { return describe(each.second.status.unpack()); })}};
 }
 
 } // namespace

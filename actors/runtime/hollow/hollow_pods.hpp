@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/base/spawn.hpp"
 #include "actors/runtime/hollow/hollow.hpp"
+#include "actors/runtime/hollow/packed.hpp"
 #include "policies/proxy/interface/subnet.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <map>
@@ -33,14 +34,15 @@ struct hollow_state {
   caf::result<shared<std::vector<container_usage>>> stats() const;
 
   struct sandbox_entry {
-    sandbox_status status;
+    packed<sandbox_status> status;
     std::uint32_t address = 0;  ///< host part; 0: none
-    std::vector<promise<shared<sandbox_status>>> making; ///< waits for the delay
+    std::vector<promise<shared<sandbox_status>>> making{}; ///< waits for the delay
   };
   struct container_entry {
-    container_status status;
+    packed<container_status> status;
+    std::string sandbox;
     caf::actor_clock::time_point running_since{}; ///< its CPU time does not jump with the wall clock
-    std::vector<promise<void>> starting, stopping;
+    std::vector<promise<void>> starting{}, stopping{};
   };
   void notify(container_event::kind what, const container_status& s);
   [[nodiscard]] std::int64_t now_us() const { return env->now().time_since_epoch().count(); }

@@ -55,14 +55,14 @@ struct container_run {
   std::string id;
   std::uint32_t attempt = 0;       ///< 0 for the first: the restart count
   run_state state = run_state::created;
+  bool replaced = false;           ///< ended for a new image or new resources: it runs again in any case
+  std::int32_t exit_code = 0;      ///< 128 + n after signal n
+  std::uint32_t pid = 0;           ///< of a running one; 0: not known
   api::time_point created{}, started{}, finished{}; ///< epoch: not yet
   std::optional<api::time_point> ended;             ///< the same as `finished`, by the clock of pauses
-  std::int32_t exit_code = 0;      ///< 128 + n after signal n
   std::string reason, message;     ///< of an exited one
   std::string image_id;            ///< as shown in the status
-  std::uint32_t pid = 0;           ///< of a running one; 0: not known
   std::string image;               ///< as its pod wrote it then; empty: not known
-  bool replaced = false;           ///< ended for a new image or new resources: it runs again in any case
   api::json::object user;          ///< The `user` of its status; empty if unknown.
 
   /// Records the exit of a run that the runtime no longer knows.
