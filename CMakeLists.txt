@@ -80,10 +80,10 @@ target_link_libraries(troupe PRIVATE caf_core caf_io OpenSSL::Crypto hot_actors 
                       actors policies net net_adapters tools troupe_allocator)
 # This also drops the parts of libarchive that would need libxml2 and Nettle.
 target_link_options(troupe PRIVATE -Wl,--gc-sections)
-if(MOLD_PROGRAM OR LLD_PROGRAM)
-  # Keeps the static initializers together, as GNU ld does. Otherwise they page in code of gRPC that never runs.
-  target_link_options(troupe PRIVATE -Wl,-z,keep-text-section-prefix)
-endif()
+# Keeps the static initializers together, as GNU ld does. Otherwise they page in code of gRPC that never runs.
+target_link_options(troupe PRIVATE -Wl,-z,keep-text-section-prefix)
+# Every start reads all relocations, and templates generate many identical functions.
+target_link_options(troupe PRIVATE -Wl,-z,pack-relative-relocs -Wl,--icf=safe)
 set_target_properties(troupe PROPERTIES TROUPE_TAKES_ARCHIVES ON)
 
 add_subdirectory(tools/package)

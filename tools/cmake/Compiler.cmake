@@ -21,13 +21,12 @@ if(CCACHE_PROGRAM)
        CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros
        CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=true ${CCACHE_PROGRAM})
 endif()
-find_program(MOLD_PROGRAM mold)
-find_program(LLD_PROGRAM ld.lld)
-if(MOLD_PROGRAM)
-  add_link_options(-fuse-ld=mold)
-elseif(LLD_PROGRAM)
-  add_link_options(-fuse-ld=lld)
+# Debian 12's mold cannot pack relocations in a way that the C library accepts.
+find_program(LLD_PROGRAM NAMES ld.lld-19 ld.lld)
+if(NOT LLD_PROGRAM)
+  message(FATAL_ERROR "Troupe needs the linker LLD. Run `tools/packages build`, and then `cmake --preset release`.")
 endif()
+add_link_options(--ld-path=${LLD_PROGRAM})
 
 # All targets share these flags, because a precompiled header works only with the flags that it was compiled with.
 add_library(troupe_flags INTERFACE)
@@ -133,7 +132,8 @@ endif()
 function(troupe_compile_as target profile)
   target_link_libraries(${target} PRIVATE troupe_profile_${profile})
   if(NOT profile MATCHES "_test$" AND CMAKE_BUILD_TYPE STREQUAL "Release")
-    target_compile_options(${target} PRIVATE ${TROUPE_SPLIT_OPTIONS})
+    # The linker can drop or merge only functions that have their own section.
+    target_compile_options(${target} PRIVATE -ffunction-sections ${TROUPE_SPLIT_OPTIONS})
   endif()
   if("COLD" IN_LIST ARGN AND CMAKE_BUILD_TYPE STREQUAL "Release")
     target_compile_options(${target} PRIVATE ${TROUPE_COLD_OPTIONS})

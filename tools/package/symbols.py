@@ -56,10 +56,11 @@ def short_name(demangled: str) -> str:
 
 
 def functions(triplet: str, binary: Path) -> list[Function]:
-    """Aliases, such as the variants of a constructor, have the same short name and appear once."""
+    """Returns one name for each address. Constructors have aliases, and the linker merges identical functions."""
     lines = output_of(f"{triplet}-nm", "--defined-only", "--no-sort", "--print-size", "--demangle", binary).splitlines()
     matches = (re.fullmatch(r"(\w{16}) (?:(\w{16}) )?[tTW] (.+)", line) for line in lines)
-    return sorted({Function(int(m[1], 16), int(m[2] or "0", 16), short_name(m[3])) for m in matches if m})
+    found = sorted(Function(int(m[1], 16), int(m[2] or "0", 16), short_name(m[3])) for m in matches if m)
+    return list({function.address: function for function in found}.values())  # The last one has the largest size.
 
 
 def encode(wanted: list[Function], sections: list[Section]) -> tuple[bytes, bytes]:
