@@ -15,6 +15,15 @@ namespace troupe::actors::runtime {
 
 namespace {
 
+constexpr auto exit_annotation = "troupe.dev/hollow-exit", usage_annotation = "troupe.dev/hollow-usage";
+
+std::map<std::string, std::string> directives_of(const sandbox_config& pod) {
+  std::map<std::string, std::string> out;
+  for (const auto* name : {exit_annotation, usage_annotation})
+    if (const auto found = pod.annotations.find(name); found != pod.annotations.end()) out.insert(*found);
+  return out;
+}
+
 /// "3" or "3,60": exit code and seconds after the start.
 struct planned_end {
   bool set = false;
@@ -24,7 +33,7 @@ struct planned_end {
 
 planned_end plan_of(const std::map<std::string, std::string>& annotations) {
   planned_end out;
-  auto found = annotations.find("troupe.dev/hollow-exit");
+  auto found = annotations.find(exit_annotation);
   if (found == annotations.end()) return out;
   auto* end = found->second.data() + found->second.size();
   auto [comma, ec] = std::from_chars(found->second.data(), end, out.code);
@@ -37,12 +46,12 @@ planned_end plan_of(const std::map<std::string, std::string>& annotations) {
 planned_end plan_of(const hollow_state& s, const container_status& c) {
   const auto own = plan_of(c.config.annotations);
   const auto pod = s.sandboxes.find(c.sandbox);
-  return own.set || pod == s.sandboxes.end() ? own : plan_of(pod->second.status.unpack().config.annotations);
+  return own.set || pod == s.sandboxes.end() ? own : plan_of(pod->second.directives);
 }
 
 /// "250m,64Mi" of an annotation: CPU and memory that a container says it uses.
 void read_usage(const std::map<std::string, std::string>& annotations, std::int64_t& milli, std::int64_t& memory) {
-  auto found = annotations.find("troupe.dev/hollow-usage");
+  auto found = annotations.find(usage_annotation);
   if (found == annotations.end()) return;
   std::string_view text = found->second;
   auto comma = std::min(text.find(','), text.size());
@@ -51,11 +60,11 @@ void read_usage(const std::map<std::string, std::string>& annotations, std::int6
 }
 
 /// Without an annotation, half of what the container asked for.
-usage pretended_usage(const container_status& c, const sandbox_config& pod, std::int64_t ran_us) {
+usage pretended_usage(const container_status& c, const hollow_state::sandbox_entry* pod, std::int64_t ran_us) {
   constexpr std::int64_t shares_of_core = 1024, least_milli = 1, usual_memory = 16 << 20;
   auto milli = std::max(least_milli, c.config.limits.cpu_shares * 1000 / shares_of_core / 2);
   auto memory = c.config.limits.memory_limit_bytes > 0 ? c.config.limits.memory_limit_bytes / 2 : usual_memory;
-  read_usage(pod.annotations, milli, memory);
+  if (pod) read_usage(pod->directives, milli, memory);
   read_usage(c.config.annotations, milli, memory);
   usage out;
   // A thousandth of a core for a microsecond is a nanosecond.
@@ -67,10 +76,16 @@ usage pretended_usage(const container_status& c, const sandbox_config& pod, std:
 
 } // namespace
 
+sandbox_status hollow_state::sandbox_entry::status() const {
+  auto current = initial.unpack();
+  current.ready = ready;
+  return current;
+}
+
 void hollow_state::notify(container_event::kind what, const container_status& s) {
   if (auto pod = sandboxes.find(s.sandbox);
       config.told && what != container_event::kind::removed && pod != sandboxes.end())
-    config.told(pod->second.status.unpack().config, what == container_event::kind::started);
+    config.told(pod->second.status().config, what == container_event::kind::started);
   if (subscribers.empty()) return;
   auto event = share(container_event{what, s});
   for (auto& a : subscribers) actors::notify(a, event_atom::value, event);
@@ -96,7 +111,7 @@ caf::result<shared<sandbox_status>> hollow_state::run_sandbox(const shared<sandb
     for (const auto& cidr : cidrs) created.ips.push_back(cidr.base.plus(host_part).to_string());
   }
   auto answer = self->make_promise<shared<sandbox_status>>();
-  sandboxes.emplace(id, sandbox_entry{packed(std::move(created)), host_part, {answer}});
+  sandboxes.emplace(id, sandbox_entry{packed(std::move(created)), directives_of(*wanted), host_part, false, {answer}});
   if (config.sandbox_delay.count() == 0)
     sandbox_made(id);
   else
@@ -108,18 +123,14 @@ void hollow_state::sandbox_made(const std::string& id) {
   auto found = sandboxes.find(id);
   if (found == sandboxes.end() || found->second.making.empty()) return;
   auto& e = found->second;
-  auto current = e.status.unpack();
-  current.ready = true;
-  e.status = packed(current);
-  for (auto& p : std::exchange(e.making, {})) p.deliver(share(current));
+  e.ready = true;
+  for (auto& p : std::exchange(e.making, {})) p.deliver(share(e.status()));
 }
 
 void hollow_state::stop_sandbox(const std::string& id) {
   auto found = sandboxes.find(id);
   if (found == sandboxes.end()) return;
-  auto current = found->second.status.unpack();
-  current.ready = false;
-  found->second.status = packed(std::move(current));
+  found->second.ready = false;
   for (auto& p : found->second.making) p.deliver(make_error(errc::runtime_failed, "the sandbox was stopped"));
   found->second.making.clear();
   for (auto& [cid, c] : containers)
@@ -139,14 +150,14 @@ void hollow_state::remove_sandbox(const std::string& id) {
 caf::result<shared<inventory>> hollow_state::list() const {
   inventory out;
   for (auto& [id, e] : sandboxes)
-    if (e.making.empty()) out.sandboxes.push_back(e.status.unpack());
+    if (e.making.empty()) out.sandboxes.push_back(e.status());
   for (auto& [id, e] : containers) out.containers.push_back(e.status.unpack());
   return share(std::move(out));
 }
 
 caf::result<container_id> hollow_state::create(const std::string& sandbox, const shared<container_config>& wanted) {
   auto found = sandboxes.find(sandbox);
-  if (found == sandboxes.end() || !found->second.status.unpack().ready)
+  if (found == sandboxes.end() || !found->second.ready)
     return make_error(errc::not_found, fmt::format("failed to find sandbox id \"{}\": not found", sandbox));
   const auto id = new_id();
   container_status created{.id = id,
@@ -263,10 +274,9 @@ caf::result<shared<std::vector<container_usage>>> hollow_state::stats() const {
   for (auto& [id, e] : containers) {
     const auto current = e.status.unpack();
     if (current.state != container_state::running) continue;
-    const auto found = sandboxes.find(e.sandbox);
-    const auto pod = found == sandboxes.end() ? sandbox_config() : found->second.status.unpack().config;
+    auto pod = sandboxes.find(e.sandbox);
     auto ran = std::chrono::duration_cast<api::duration>(self->clock().now() - e.running_since).count();
-    auto u = pretended_usage(current, pod, ran);
+    auto u = pretended_usage(current, pod == sandboxes.end() ? nullptr : &pod->second, ran);
     u.sampled_us = now_us();
     auto& whole = pods[e.sandbox];
     whole.sampled_us = u.sampled_us;
@@ -287,7 +297,7 @@ api::json::object describe(const hollow_state& s) {
   return {{"node", s.config.node},
           {"subscribers", s.subscribers.size()},
           {"addressesTaken", s.taken.size()},
-          {"sandboxes", listed(s.sandboxes, [](auto& each) { return describe(each.second.status.unpack()); })},
+          {"sandboxes", listed(s.sandboxes, [](auto& each) { return describe(each.second.status()); })},
           {"containers", listed(s.containers, [](auto& each) { return describe(each.second.status.unpack()); })}};
 }
 

@@ -34,9 +34,13 @@ struct hollow_state {
   caf::result<shared<std::vector<container_usage>>> stats() const;
 
   struct sandbox_entry {
-    packed<sandbox_status> status;
+    packed<sandbox_status> initial; ///< Its annotations can be large, so work for a container must not unpack it.
+    std::map<std::string, std::string> directives; ///< The annotations that control the simulation
     std::uint32_t address = 0;  ///< host part; 0: none
+    bool ready = false;
     std::vector<promise<shared<sandbox_status>>> making{}; ///< waits for the delay
+
+    [[nodiscard]] sandbox_status status() const;
   };
   struct container_entry {
     packed<container_status> status;

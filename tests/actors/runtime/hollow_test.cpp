@@ -1,6 +1,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/runtime/hollow/hollow.hpp"
 #include "tests/actors/runtime/world.hpp"
+#include <ctime>
 
 namespace troupe::actors::runtime {
 namespace {
@@ -61,6 +62,28 @@ TEST_F(hollow_test, a_container_runs_after_the_delay_until_it_is_stopped) {
   run();
   EXPECT_TRUE(done());
   EXPECT_EQ(status(id).exit_code, 143);
+}
+
+TEST_F(hollow_test, the_cost_of_a_container_does_not_grow_with_the_annotations_of_its_pod) {
+  constexpr std::size_t count = 100;
+  sandbox_config large{.annotations = {{"troupe.dev/hollow-usage", "250m,64Mi"}}};
+  for (int i = 0; i < 30'000; ++i) large.annotations["a" + std::to_string(i)];
+  const auto cpu_time_of_containers_in = [&](const std::string& pod) {
+    const auto began = std::clock();
+    for (std::size_t i = 0; i < count; ++i) self->send(rt.pods, start_atom::value, container_id{container(pod)});
+    run();
+    sched.advance_time(2s);
+    run();
+    for (std::size_t i = 0; i < count; ++i) EXPECT_TRUE(done());
+    const auto used = ask<shared<std::vector<container_usage>>>(rt.pods, stats_atom::value, detail::resources);
+    EXPECT_EQ(used.value()->back().now.memory_bytes, count * (64 << 20));
+    return std::clock() - began;
+  };
+  const auto small_pod = sandbox({.annotations = {{"troupe.dev/hollow-usage", "250m,64Mi"}}});
+  const auto large_pod = sandbox(large);
+  const auto usual = cpu_time_of_containers_in(small_pod);
+  // The margin covers noise. Reading the annotations for each container takes a hundred times as long.
+  EXPECT_LT(cpu_time_of_containers_in(large_pod), 10 * usual + CLOCKS_PER_SEC / 10);
 }
 
 TEST_F(hollow_test, addresses_come_from_the_nodes_range_and_are_given_back) {
