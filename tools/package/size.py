@@ -7,7 +7,7 @@ from sysroot import DebianRoot, ReleaseError
 
 MEGABYTE = 10**6
 # Published releases are built on Debian 12. Other versions have other programs, so the limits do not apply there.
-INSTALLED_MAX = {("12", "amd64"): 152 * MEGABYTE, ("12", "arm64"): 157 * MEGABYTE}
+INSTALLED_MAX = {("12", "amd64"): 152 * MEGABYTE, ("12", "arm64"): 151 * MEGABYTE}
 
 
 def files_below(directory: Path) -> list[Path]:
