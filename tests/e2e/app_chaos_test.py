@@ -197,8 +197,9 @@ def test_faults_for_operators(c):
         faults = [
             {"fault": "conflict", "for": "3s", "by": "100%", "pods": "app=client"},
             {"fault": "dropWatches", "for": "3s", "user": ROBOT},
-            {"fault": "slowWebhook", "for": "3s", "by": "4s", "webhook": "hook.example.com"},
             {"fault": "throttle", "at": "4s", "for": "3s", "by": "100%", "user": ROBOT},
+            # No fault may follow this one: a probe that is still waiting when a fault begins is attributed to that fault.
+            {"fault": "slowWebhook", "at": "4s", "for": "3s", "by": "4s", "webhook": "hook.example.com"},
         ]
         result = run_scenario(m, write_scenario(m, faults, checks, run="1s"), "--cluster", "dev", status=0)
         expect_outage(result, "write", "conflict", "injected by a chaos test")
