@@ -10,7 +10,7 @@ import real_images_test
 from harness import Skipped, expect_equal, expect_in, wait_for
 from hosts import Hosts
 from long_tests import long_only
-from tarball_test import TREE, output_of
+from tarball_test import TREE, build_release, output_of
 
 RUNS = "hosts"
 INIT_TEST = "container.a_node_that_is_the_first_process_does_the_work_of_init"
@@ -28,7 +28,7 @@ def podman_host(c):
     if not shutil.which("podman"):
         raise Skipped("needs podman")
     with tempfile.TemporaryDirectory(dir=c.home) as folder, Hosts(1) as hosts:
-        output_of(TREE / "tools/release", "--binary", c.troupe, "--format=image", "--fast", "--output", folder)
+        build_release(c, "image", folder)
         [archive], host = pathlib.Path(folder).glob("*.tar"), hosts[0]
         shell(host, "mount -t tmpfs tmpfs /var/lib; mount -t tmpfs tmpfs /dev/shm; mkdir -p /lib/modules")
         shell(host, f"echo '{PODMAN_SETTINGS}' >$CONTAINERS_CONF")

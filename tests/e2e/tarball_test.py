@@ -15,6 +15,7 @@ import threading
 
 from harness import Skipped, expect, expect_equal, expect_in, run_command
 from long_tests import release_only
+from oci_runtimes import PREFER_CRUN
 
 RUNS = "hosts"
 TREE = pathlib.Path(__file__).resolve().parents[2]
@@ -30,6 +31,12 @@ def output_of(*command):
     done = run_command([str(word) for word in command], timeout=600)
     expect(done.returncode == 0, f"{command}: {done.stdout}{done.stderr}")
     return done.stdout
+
+
+def build_release(bench, kind, output):
+    """A run with runc covers crun with a script, but the release needs Debian's binary."""
+    uncovered = "unshare", "--mount", "sh", "-ec", f'{PREFER_CRUN}; exec "$@"', "sh"
+    output_of(*uncovered, TREE / "tools/release", "--binary", bench.troupe, f"--format={kind}", "--fast", "--output", output)
 
 
 def checksum(file):
@@ -132,7 +139,7 @@ def new_tarball(bench):
         raise Skipped("needs root")
     with tempfile.TemporaryDirectory(dir=bench.home) as name:
         output = pathlib.Path(name, "dist")
-        output_of(TREE / "tools/release", "--binary", bench.troupe, "--format=tarball", "--fast", "--output", output)
+        build_release(bench, "tarball", output)
         output_of("env", f"--chdir={output}", "sha256sum", "--check", "SHA256SUMS")
         [tarball] = output.glob("*.tar.gz")
         yield output.parent, tarball
