@@ -108,7 +108,7 @@ def test_the_shop_needs_both_fixes(c):
 
         expect_in("during [drain: node chaos-", run(["budget"], status=1)["checks"][0]["failure"])
         result = run(["prestop"], "--report", str(report), "--keep", status=1)
-        expect_in("shop", result["diagnosis"])
+        expect_in("Pod default/shop-", result["podChanges"])
         (cause,) = result["checks"][0]["possibleCauses"]
         expect_in("PodDisruptionBudget", cause)
         expect_equal(ElementTree.parse(report / "junit.xml").getroot()[0].get("failures"), "1")

@@ -52,6 +52,16 @@ def test_a_hang_counts_with_its_duration(c):
         expect(all("error budget is 30%" in each["failure"] for each in result["checks"][:2]), result)
 
 
+def test_a_failed_run_reports_the_problems_of_the_application(c):
+    with Hosts(1) as hosts, sample_cluster(c, hosts) as m:
+        m.apply(deployment("web"), service("web", "web"))
+        faults = [{"fault": "command", "command": "kubectl set selector service web app=wbe"}]
+        check = {"command": "kubectl get service web -o jsonpath={.spec.selector.app} | grep -x web", "every": "200ms"}
+        result = run_scenario(m, write_scenario(m, faults, [check], run="1s", converge="1s"), "--cluster", "dev", status=1)
+        expect_in("service/web", result["diagnosis"])
+        expect_in("NoEndpoints", json.dumps(result["problems"]))
+
+
 def test_init_writes_a_scenario_that_runs(c):
     with Hosts(1) as hosts, sample_cluster(c, hosts) as m:
         probe = {"httpGet": {"port": 8080, "path": "/index.html"}, "periodSeconds": 1}
