@@ -1,13 +1,13 @@
 // The start of a program that has the tests of many folders. With --folder=tests/actors/dns it runs those of one.
 #include "policies/framework/invariant.hpp"
-#include <algorithm>
+#include <csignal>
 #include <cstdlib>
+#include <ctime>
 #include <filesystem>
 #include <gmock/gmock.h>
 #include <iostream>
 #include <string>
 #include <string_view>
-#include <sys/resource.h>
 
 namespace {
 
@@ -33,12 +33,17 @@ class invariant_listener : public testing::EmptyTestEventListener {
   }
 };
 
-/// The kernel sends SIGXCPU at the limit, which ctest names in its report.
+/// Sends SIGXCPU, which ctest names in its report, when this thread reaches the limit. With RLIMIT_CPU, the process's
+/// CPU clock would advance only at each tick, which is too coarse for the tests that read it.
 bool limit_cpu_time(const char* seconds) {
-  rlimit limit{};
-  if (::getrlimit(RLIMIT_CPU, &limit) != 0) return false;
-  limit.rlim_cur = std::min<rlim_t>(std::strtoull(seconds, nullptr, 10), limit.rlim_max);
-  return limit.rlim_cur > 0 && ::setrlimit(RLIMIT_CPU, &limit) == 0;
+  sigevent expiry{};
+  expiry.sigev_notify = SIGEV_SIGNAL;
+  expiry.sigev_signo = SIGXCPU;
+  itimerspec limit{};
+  limit.it_value.tv_sec = std::strtol(seconds, nullptr, 10);
+  timer_t timer{};
+  return limit.it_value.tv_sec > 0 && ::timer_create(CLOCK_THREAD_CPUTIME_ID, &expiry, &timer) == 0 &&
+         ::timer_settime(timer, 0, &limit, nullptr) == 0;
 }
 
 } // namespace
