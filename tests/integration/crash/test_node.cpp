@@ -33,6 +33,15 @@ std::string random_id() {
 
 std::string image_of(const test_pod& pod) { return "docker.io/library/" + pod.name + ":1"; }
 
+/// A process that a killed node has sent SIGKILL can still be running when the next node starts.
+bool has_pending_kill(std::uint32_t pid) {
+  constexpr std::string_view field = "\nShdPnd:";
+  const auto status = runtime::files::read(fmt::format("/proc/{}/status", pid)).value_or("");
+  const auto at = status.find(field);
+  return at != std::string::npos &&
+         (std::stoull(status.substr(at + field.size()), nullptr, 16) & (1ULL << (SIGKILL - 1))) != 0;
+}
+
 } // namespace
 
 bool holds_soon(const std::function<bool()>& condition) {
@@ -108,7 +117,7 @@ std::vector<policies::oci::mount_point> test_node::make_volumes(const test_pod& 
 std::uint32_t test_node::run(const test_pod& pod) {
   if (auto* s = sandbox_of(pod); s && !s->status.ready) remove_sandbox(pod);
   if (auto* c = container_of(pod)) {
-    if (runtime::is_running(c->status.pid, c->start_ticks)) return c->status.pid;
+    if (!has_pending_kill(c->status.pid) && runtime::is_running(c->status.pid, c->start_ticks)) return c->status.pid;
     remove_container(pod);
   }
   auto mounts = make_volumes(pod);
