@@ -231,11 +231,18 @@ def check_firewalld(m: Machine) -> None:
 
 
 def check_old_iptables(m: Machine) -> None:
-    """Its chains are not in the tables of nftables, and policies say nothing of a rule at their end."""
+    """Troupe does not edit a hand-written firewall. It reports commands that let the traffic of pods pass."""
+    blocked = KUBECTL + """kubectl get node -o jsonpath='{..conditions[?(@.reason=="FirewallClosed")].message}'"""
     m.run("iptables-legacy -A INPUT -m state --state RELATED,ESTABLISHED -j ACCEPT; iptables-legacy -A INPUT -i lo -j ACCEPT")
-    m.run("iptables-legacy -A INPUT -j REJECT; iptables-legacy -A FORWARD -j REJECT")
-    m.wait_for(REACH, 60)
-    m.run("iptables-legacy -F INPUT; iptables-legacy -F FORWARD")
+    try:
+        rules = m.run("iptables-legacy -A INPUT -j REJECT; iptables-legacy -A FORWARD -j REJECT; iptables-legacy -S")
+        message = m.wait_for(blocked + " | grep INPUT | grep FORWARD", 60)
+        expect(m.run("iptables-legacy -S") == rules, "Troupe edited the firewall")
+        m.run("\n".join(re.findall(r"run '(.*?)'(?:;|$)", message)))
+        m.wait_for(REACH, 60)
+        m.wait_for(f'message=$({blocked}) && test -z "$message"', 60)
+    finally:
+        m.run("iptables-legacy -F INPUT; iptables-legacy -F FORWARD")
 
 
 def check_restart_leaves_pods_alone(m: Machine) -> None:
