@@ -26,11 +26,7 @@ class client::impl final : public session_owner, public std::enable_shared_from_
 public:
   impl(std::shared_ptr<loop> io, client_config config) : io_(std::move(io)), config_(std::move(config)) {}
 
-  /// Runs `action` on the loop: now if we are there already.
-  template <class Action> void enter(Action action) {
-    // A stopped loop has no thread that we could disturb.
-    if (io_->on_thread() || !io_->post(action)) action();
-  }
+  void enter(std::function<void()> action) { io_->dispatch(std::move(action)); }
 
   void begin(std::shared_ptr<operation> what) {
     if (closed_ || !io_->on_thread())

@@ -48,6 +48,11 @@ private:
   std::function<void()> action_;
 };
 
+/// The `command::what` of a task that must run even if the loop stops.
+constexpr int verb_dispatch = 1;
+
+thread_local const loop* current_loop = nullptr;
+
 } // namespace
 
 struct loop::timers {
@@ -65,6 +70,7 @@ std::shared_ptr<loop> loop::start(std::string name) {
   std::shared_ptr<loop> self(new loop(std::move(name)));
   // The thread must not own the loop: its owner ends it.
   self->thread_ = std::thread([raw = self.get()] {
+    current_loop = raw;
     sigset_t all;
     sigfillset(&all);
     pthread_sigmask(SIG_BLOCK, &all, nullptr);
@@ -96,12 +102,24 @@ void loop::stop() {
     for (const auto& [raw, each] : residents) each->evict();
     dirty_.clear();
     graveyard_.clear();
+    drain();
   }
-  // What was never run is destroyed here, where no lock is held: destructors may call back.
-  std::vector<command> leftover;
-  {
-    const std::lock_guard lock(mutex_);
-    leftover.swap(inbox_);
+}
+
+/// Runs the dispatched actions of a stopped loop, and drops its other commands. Both can call back, so no lock is held.
+void loop::drain() {
+  for (;;) {
+    std::vector<command> leftover;
+    {
+      const std::lock_guard lock(mutex_);
+      assert(stopped_ && !drained_ && "one thread drains at a time");
+      leftover.swap(inbox_);
+      drained_ = leftover.empty();
+    }
+    if (leftover.empty()) return;
+    for (auto& each : leftover)
+      if (each.what == verb_dispatch && dynamic_cast<task*>(each.to.get()) != nullptr)
+        guarded("http", [&] { each.to->run(each); });
   }
 }
 
@@ -118,6 +136,21 @@ bool loop::submit(command what) {
 }
 
 bool loop::post(std::function<void()> action) { return submit({std::make_shared<task>(std::move(action))}); }
+
+void loop::dispatch(std::function<void()> action) {
+  if (on_thread()) return action();
+  const auto self = shared_from_this(); // The action can destroy the caller, which may be the last owner.
+  command what{std::make_shared<task>(std::move(action)), verb_dispatch};
+  if (submit(what)) return;
+  {
+    const std::lock_guard lock(mutex_);
+    inbox_.push_back(std::move(what));
+    if (!std::exchange(drained_, false)) return;
+  }
+  drain();
+}
+
+bool loop::on_thread() const noexcept { return current_loop == this; }
 
 void loop::begin() {
   assert(!in_step_ && "steps do not nest");

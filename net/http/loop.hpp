@@ -81,7 +81,10 @@ public:
   /// False after `stop`: the command will not run.
   bool submit(command what);
   bool post(std::function<void()> task);
-  [[nodiscard]] bool on_thread() const noexcept { return std::this_thread::get_id() == thread_.get_id(); }
+  /// Like `post`, but runs `action` immediately on the loop's thread, and also during and after `stop`. Those late
+  /// actions run one at a time after the thread has exited, in a call of `stop` or `dispatch`.
+  void dispatch(std::function<void()> action);
+  [[nodiscard]] bool on_thread() const noexcept;
 
   // Only on the loop's thread.
   [[nodiscard]] boost::asio::io_context& context() noexcept { return *context_; }
@@ -117,6 +120,7 @@ private:
   void settle();
   void end_round();
   bool run_commands();
+  void drain();
   void arm_timer();
   void on_timer();
 
@@ -129,6 +133,7 @@ private:
   std::vector<command> inbox_;  // guarded by mutex_
   bool awake_ = false;          // guarded by mutex_: a wake-up is under way
   bool stopped_ = false;        // guarded by mutex_
+  bool drained_ = false;        // guarded by mutex_: no thread is going to empty the inbox
 
   // The loop's thread only.
   bool in_step_ = false;

@@ -142,6 +142,26 @@ TEST(client, a_connection_under_way_does_not_outlive_a_stopped_loop) {
   ::close(silent);
 }
 
+TEST(client, a_request_does_not_run_beside_the_thread_of_a_stopping_loop) {
+  world w;
+  const auto client = w.to(1);
+  flag blocked, released;
+  w.io->post([&] {
+    blocked.set();
+    EXPECT_TRUE(released.wait());
+  });
+  ASSERT_TRUE(blocked.wait());
+  std::thread stopper([&] { w.io->stop(); });
+  EXPECT_TRUE(eventually([&] { return !w.io->post([] {}); }));
+  std::atomic<int> results = 0;
+  client->send({}, [&](const client_result<client_response>&) { ++results; });
+  client->close();
+  EXPECT_EQ(results, 0);
+  released.set();
+  stopper.join();
+  EXPECT_EQ(results, 1);
+}
+
 TEST(client, repeats_what_is_safe_to_repeat_on_a_stale_connection) {
   const std::string good = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
   for (const std::string method : {"GET", "POST"}) {

@@ -39,6 +39,49 @@ TEST(loop, a_command_that_gives_commands_does_not_starve_others) {
   io->stop();
 }
 
+TEST(loop, runs_each_dispatched_action_once_and_alone_while_it_stops) {
+  constexpr int senders = 4, actions = 2'000;
+  const auto io = loop::start("test");
+  std::atomic<int> running = 0;
+  int count = 0; // Not atomic, so that TSan checks the ordering of the actions.
+  const auto action = [&] {
+    EXPECT_EQ(++running, 1);
+    ++count;
+    --running;
+  };
+  std::vector<std::jthread> threads;
+  threads.reserve(senders);
+  for (int sender = 0; sender < senders; ++sender)
+    threads.emplace_back([&, sender] {
+      for (int i = 0; i < actions; ++i) {
+        if (sender == 0 && i == actions / 2) io->stop();
+        io->dispatch(action);
+      }
+    });
+  threads.clear();
+  EXPECT_EQ(count, senders * actions);
+}
+
+TEST(loop, stop_runs_queued_dispatched_actions_and_drops_posted_ones) {
+  const auto io = loop::start("test");
+  flag blocked;
+  // This handler is not a step, so no command runs after it.
+  boost::asio::post(io->context(), [&] {
+    blocked.set();
+    EXPECT_TRUE(eventually([&] { return io->context().stopped(); }));
+  });
+  ASSERT_TRUE(blocked.wait());
+  std::vector<std::string> seen;
+  io->post([&] { seen.emplace_back("posted"); });
+  io->dispatch([&] {
+    io->dispatch([&] { seen.emplace_back("nested"); });
+    seen.emplace_back("queued");
+  });
+  io->stop();
+  io->dispatch([&] { seen.emplace_back("late"); });
+  EXPECT_EQ(seen, (std::vector<std::string>{"queued", "nested", "late"}));
+}
+
 TEST(loop, tells_once_that_a_round_is_over) {
   const auto io = loop::start("test");
   std::vector<std::string> seen;  // the loop's thread only
