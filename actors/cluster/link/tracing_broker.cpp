@@ -107,6 +107,12 @@ public:
     basp_broker::purge_state(process);
   }
 
+  /// CAF's brokers leave their mailbox open when they exit. A late heartbeat timer would then keep this one alive.
+  bool cleanup(caf::error&& reason, caf::execution_unit* unit) override {
+    close_all();
+    return caf::scheduled_actor::cleanup(std::move(reason), unit); // NOLINT(bugprone-parent-virtual-call)
+  }
+
 private:
   /// A proxy sends (forward_atom, sender, stages, receiver, message ID, content).
   static constexpr std::size_t receiver_field = 3, content_field = 5;
