@@ -1,6 +1,7 @@
 """An ordinary Debian 13 machine for amd64, with the stock kernel, systemd, cgroup v2 and AppArmor, and its variants."""
 
 import dataclasses
+import fcntl
 import os
 import pathlib
 import shutil
@@ -143,21 +144,34 @@ def with_lxc_container(root: pathlib.Path) -> Boot:
     return with_systemd(root)
 
 
-def create_image(cache: pathlib.Path, directory: pathlib.Path, packages: list[str], variant: Variant) -> Image:
-    """Creates a new disk in `directory`. The roots are used again while their package lists stay the same."""
-    base, root = cache / "debian-base", directory / "root"
-    for path, wanted in ((base, SYSTEM), (root, SYSTEM + packages)):
-        stamp = path.with_suffix(".packages")
-        if stamp.exists() and stamp.read_text().split() == wanted:
-            continue
+def create_unless_cached(root: pathlib.Path, packages: list[str], create: Callable[[pathlib.Path], None]) -> None:
+    """A root is used again while its package list stays the same. A parallel run waits until it is complete."""
+    stamp = root.with_suffix(".packages")
+    with open(root.with_suffix(".lock"), "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if stamp.exists() and stamp.read_text().split() == packages:
+            return
         stamp.unlink(missing_ok=True)
-        shutil.rmtree(path, ignore_errors=True)
-        if path == base:
-            create_base(base)
-        else:
-            subprocess.run(["cp", "--archive", base, root], check=True)
-            install(root, packages)
-        write(stamp, "\n".join(wanted))
+        shutil.rmtree(root, ignore_errors=True)
+        create(root)
+        write(stamp, "\n".join(packages))
+
+
+def cached_base(cache: pathlib.Path) -> pathlib.Path:
+    base = cache / "debian-base"
+    create_unless_cached(base, SYSTEM, create_base)
+    return base
+
+
+def create_image(cache: pathlib.Path, directory: pathlib.Path, packages: list[str], variant: Variant) -> Image:
+    """Creates a new disk in `directory`."""
+    base, root = cached_base(cache), directory / "root"
+
+    def extend_base(target: pathlib.Path) -> None:
+        subprocess.run(["cp", "--archive", base, target], check=True)
+        install(target, packages)
+
+    create_unless_cached(root, SYSTEM + packages, extend_base)
     configure(root)
     boot = variant(root)
     kernel, initramfs = (max((root / "boot").glob(f"{name}-*")) for name in ("vmlinuz", "initrd.img"))
