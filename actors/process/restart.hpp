@@ -11,9 +11,6 @@ inline constexpr const char* discovery_variable = "TROUPE_DISCOVERY_SECRET";
 /// `troupe restart` sends this signal. It would kill a node whose status lacks "restartsOnSignal".
 inline constexpr int restart_signal = SIGUSR2;
 
-/// The failure that a node reports if it is stopped during its start.
-inline constexpr const char* stopped_early = "stopped by a signal before the node was ready";
-
 /// Restarts a node by replacing its process image. The process ID stays, so systemd notices nothing, and containers
 /// keep running.
 class restarter {

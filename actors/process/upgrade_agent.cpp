@@ -1,4 +1,5 @@
 #include "actors/process/upgrade_agent.hpp"
+#include "actors/cluster/lifecycle/node_host.hpp"
 #include "actors/process/installation.hpp"
 #include "actors/process/local_host.hpp"
 #include "actors/process/restart.hpp"

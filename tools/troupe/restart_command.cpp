@@ -56,9 +56,10 @@ bool shares_proc_entry(pid_t pid, const std::string& entry) {
 /// Waits until a run other than `previous_run` is ready. Returns the exit status.
 int await_next_run(const net::owned::process& node, const std::string& data_dir, std::string_view previous_run,
                    const std::string& log) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(1);
+  const auto began = std::chrono::steady_clock::now();
+  const auto waited = [&] { return std::chrono::steady_clock::now() - began; };
   policies::queueing::backoff delays(std::chrono::milliseconds(20), std::chrono::milliseconds(500));
-  while (std::chrono::steady_clock::now() < deadline) {
+  for (bool has_reported = false; waited() < std::chrono::minutes(1);) {
     const auto status = inspect::local_process_status(data_dir);
     if (status && api::bool_at(*status, {"ready"}) && api::string_at(*status, {"runID"}) != previous_run) {
       fmt::print("Node {} is ready.\n", unwrap(load_instance(data_dir)).node_name);
@@ -67,6 +68,8 @@ int await_next_run(const net::owned::process& node, const std::string& data_dir,
     // With "detach: true" in its configuration file, the node continues in another process.
     if (node.wait(std::chrono::milliseconds(0)) && !running_in(data_dir))
       return complain("the node exited during startup; see " + log);
+    if (waited() >= std::chrono::seconds(3) && !std::exchange(has_reported, true))
+      complain("waiting up to a minute for the node to become ready; for the cause, see " + log);
     std::this_thread::sleep_for(delays.next());
   }
   complain("the node is running but not ready, and keeps trying; see 'troupe status' and " + log);

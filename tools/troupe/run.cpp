@@ -284,13 +284,12 @@ tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cl
   for (start_progress progress;;) {
     const timespec limit{0, std::chrono::nanoseconds(progress.poll_interval).count()};
     int got = owner.wait_for_signal(signals, &limit);
-    // A node may serve the API for a long time without being Ready. Stopping it is then not a failure.
     const bool serving = ready || cluster.started_offline();
-    if (serving && is_stop_signal(got)) {
+    // A node may wait for a long time, for example for a quorum. Stopping it is not a failure.
+    if (is_stop_signal(got) && (serving || got != SIGHUP)) {
       to.failed(stopped_early);
       return tl::make_unexpected(stop_on_signal(cluster));
     }
-    if (got == SIGINT || got == SIGTERM) return tl::make_unexpected(fail(s, stopped_early));
     if (cluster.failed() && !owner.reverts_trial(cluster))
       return tl::make_unexpected(fail(s, cluster.failure_text("a component failed during startup")));
     if (const auto status = owner.exit_if_requested(cluster, s.ready_fd)) return tl::make_unexpected(*status);
@@ -324,7 +323,8 @@ int complain(const std::string& what) {
 
 int fail(const start_settings& s, const std::string& why) {
   starter(s.ready_fd).failed(why);
-  return complain(why);
+  const int status = complain(why);
+  return why == stopped_early ? 0 : status;
 }
 
 error_or<> check_can_start(const start_settings& s) {
@@ -376,6 +376,7 @@ process_options process_options_of(const start_settings& s) {
 }
 
 int turned_away(const start_settings& s, const std::string& why) {
+  if (why == stopped_early) return fail(s, why);
   starter(s.ready_fd).failed(why);
   std::error_code error;
   const auto config = load_instance(std::filesystem::weakly_canonical(s.cluster.data_dir, error).string());

@@ -18,7 +18,7 @@ namespace troupe::tools {
 
 /// Says on stderr why it does not go on; 1.
 int complain(const std::string& what);
-/// The same to the program that started this one in the background, too.
+/// Also tells the program that started this one in the background. Returns 0 if the node was stopped on request.
 int fail(const start_settings& settings, const std::string& why);
 /// Fails if this user cannot start a node with these settings on this machine.
 [[nodiscard]] error_or<> check_can_start(const start_settings& settings);

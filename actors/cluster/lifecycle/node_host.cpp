@@ -22,8 +22,7 @@ void wait_unless_stopped(std::chrono::milliseconds timeout) {
   sigaddset(&signals, SIGTERM);
   const net::process::fd pending(::signalfd(-1, &signals, SFD_CLOEXEC));
   pollfd event{pending.number(), POLLIN, 0};
-  if (::poll(&event, 1, static_cast<int>(timeout.count())) > 0)
-    throw command_error("stopped by a signal before the node was ready");
+  if (::poll(&event, 1, static_cast<int>(timeout.count())) > 0) throw command_error(stopped_early);
 }
 
 } // namespace

@@ -17,6 +17,9 @@
 
 namespace troupe::actors::cluster {
 
+/// What a node reports if it is stopped during its start.
+inline constexpr const char* stopped_early = "stopped by a signal before the node was ready";
+
 /// Without a CA, the server is not verified, and the request must not contain a secret.
 struct trust {
   std::string authority_pem{};
