@@ -1,6 +1,5 @@
 """The checks of the tarball under systemd and of arm64. Each list runs in order, on a machine of its own."""
 
-import time
 from collections import Counter
 from collections.abc import Callable
 
@@ -19,7 +18,6 @@ MEMORY_BY_PROCESS = """for p in /proc/[0-9]*; do
   case $name in troupe | conmon | log-writer | kubelet) echo $name $(awk '/^Pss:/ { print $2 }' $p/smaps_rollup) ;; esac
 done"""
 ARM64_MIB_MAX = 88  # 1.25 times the memory of a new amd64 node in docs/reference/benchmarks.md
-IDLE_SECONDS = 35  # That node was idle for as long before it was measured.
 MOUNTING_POD = """apiVersion: v1
 kind: Pod
 metadata: {name: %s}
@@ -140,6 +138,14 @@ def memory_by_process(m: Machine) -> Counter[str]:
     return usage
 
 
+def settled_memory(m: Machine) -> Counter[str]:
+    """Reads until the total stops falling, because the allocator releases freed pages gradually."""
+    before = memory_by_process(m)
+    while (usage := memory_by_process(m)).total() < 0.999 * before.total():
+        before = usage
+    return usage
+
+
 def arm64(page_kib: int) -> Checks:
     def check_host(m: Machine) -> None:
         found = m.run("uname -m; grep -m 1 KernelPageSize /proc/self/smaps").split()
@@ -153,9 +159,7 @@ def arm64(page_kib: int) -> Checks:
         running = len(m.run("troupe kubectl get pods -o name").split())
         m.run(f"troupe kubectl create deployment more --image docker.io/library/troupe-sample:1 --replicas {30 - running}")
         m.run("troupe kubectl rollout status deployment/more --timeout 15m", 1000)
-        print(f"PSS right after the rollout: {memory_by_process(m).total() / 1024:.0f} MiB")
-        time.sleep(IDLE_SECONDS)
-        usage = memory_by_process(m)
+        usage = settled_memory(m)
         total = usage.total() / 1024
         print(f"PSS with 30 pods: {total:.0f} MiB ({', '.join(f'{name} {kib / 1024:.0f}' for name, kib in usage.items())})")
         m.run("troupe kubectl delete deployment more --cascade=foreground", 1000)
