@@ -93,4 +93,9 @@ void release_free_memory() {
     malloc_trim(0);
 }
 
+void release_unused_memory() {
+  constexpr auto of_all_arenas = "arena.4096.decay";
+  if (mallctl != nullptr) mallctl(of_all_arenas, nullptr, nullptr, nullptr, 0);
+}
+
 } // namespace troupe::actors::cluster

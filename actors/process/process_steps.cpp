@@ -18,17 +18,14 @@ public:
   explicit housekeeping(storage::engine::disk_reserve& reserve) : reserve_(&reserve) {}
 
   task<> run(running_node& node) override {
-    constexpr std::uint64_t passes_until_idle = 10, passes_between_releases = 60;
     if (!node.serving) co_return;
     reserve_->refresh(); // The store's member reports the level.
     node.problems.set(health::disk_reserve_missing, {}, reserve_->error());
-    if (passes_ == passes_until_idle || passes_ % passes_between_releases == 1) release_free_memory();
-    ++passes_;
+    release_unused_memory();
   }
 
 private:
   storage::engine::disk_reserve* reserve_;
-  std::uint64_t passes_ = 0;
 };
 
 struct upgrade_restart final : lifecycle_step {
