@@ -3,6 +3,7 @@
 #include "policies/api/cli/manifests.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/framework/helm_types.hpp"
+#include "tools/kubectl/client/printer.hpp"
 #include <algorithm>
 #include <glob.h>
 #include <thread>
@@ -354,15 +355,21 @@ bool watch(session& s, const api_request& list, std::string revision, deadline u
 
 bool wait_until(session& s, const item& what, deadline until, const std::function<bool(view)>& done) {
   const auto path = with_query(what.type.path(what.ns), "fieldSelector", "metadata.name=" + what.name);
-  for (;;) {
-    const auto list = s.server().get(path);
-    if (done(view(list)["items"].item(0))) return true;
+  for (std::string reported;;) {
     try {
+      const auto list = s.server().get(path);
+      if (done(view(list)["items"].item(0))) return true;
       return watch(s, {"GET", path}, view(list)["metadata.resourceVersion"].text(), until,
                    [&](const std::string& event, view object) { return !done(event == "DELETED" ? view() : object); });
     } catch (const failure& why) {
-      if (why.code != 410) throw;
+      if (why.code == 410) continue;
+      const bool is_unreachable = why.code == 0 && why.bare;
+      if (!is_unreachable && why.code != 429 && why.code < 500) throw;
+      if (std::exchange(reported, why.message) != why.message)
+        remark("Warning: retrying after an error: {}\n", printable(why.message));
     }
+    std::this_thread::sleep_until(std::min(until, in(1s)));
+    if (std::chrono::steady_clock::now() >= until) return false;
   }
 }
 

@@ -59,6 +59,7 @@ struct manifest {
 bool watch(session& s, const api_request& list, std::string revision, deadline until,
            const std::function<bool(const std::string&, view)>& take);
 /// Follows one object until `done` holds for it; it is null while there is none. False if the time was up before.
+/// Like client-go's reflector, it retries while the server is unreachable, overloaded or failing.
 bool wait_until(session& s, const item& what, deadline until, const std::function<bool(view)>& done);
 
 } // namespace troupe::tools::kubectl
