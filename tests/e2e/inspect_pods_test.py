@@ -51,6 +51,7 @@ def test_top_names_slow_steps_and_limits_and_oom_kills_are_a_problem(c: Any) -> 
         ):
             wait_for(line, lambda line=line: re.search(line, top()))
         expect_not_in("SLOW runtime_worker", top())
+        k.run("delete", "pod", "probe")  # On a slow host, it would be diagnosed as unhealthy before the test ends.
 
         # With cgroup v2, the kernel kills the whole container, and the pod's status says so.
         if not pathlib.Path("/sys/fs/cgroup/cgroup.controllers").exists():
