@@ -72,7 +72,8 @@ def fresh(source: Source) -> Iterator[Step]:
     def obstacle() -> str:
         return needs_root() or ("" if source.is_committed else "this check tests the last commit; commit your changes")
 
-    script = "tools/quickstart && build/release/troupe down --purge && tests/run"
+    # The installation guide and tools/release configure the preset without the packages that tests/run adds.
+    script = "tools/quickstart && build/release/troupe down --purge && cmake --preset release -B build/guide && tests/run"
     for version, checkout in (("12", "shallow"), ("13", "archive")):
         command = *PYTHON, "tests/fresh/run.py", f"--checkout={checkout}", version, "sh", "-c", script
         yield Step(f"debian-{version}", command, 25, "summary", (("tools/packages", "run", "vm"),), obstacle=obstacle)
