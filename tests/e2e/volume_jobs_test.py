@@ -95,20 +95,24 @@ def test_a_hanging_backup_holds_up_no_other_job(c):
         slow, shop = Tenant(lab, "slow", HANGS), Tenant(lab, "shop")
         slow.select()
         wait_for("the hook", slow.hooks)
-        shop.succeeds("backup")
-        shop.succeeds("restore", "--to", "copy")
+        # Once shop has a backup, the schedule can be verifying it at any time.
         expect_equal([row["id"] for row in lab.volume("cancel")], ["scheduled/slow/data"])
 
         # The canceled hook is killed, so the next attempt does not wait for its timeout.
+        wait_for("the second hook", lambda: expect_equal(slow.hooks(), ["pre"] * 2) is None)
+        shop.succeeds("backup")
+        shop.succeeds("restore", "--to", "copy")
+        # Otherwise, the schedule's next attempt would compete with the manual backup.
+        slow.k.run("annotate", "--overwrite", "pvc", "data", "troupe.dev/backup=false")
+        expect_in("scheduled/slow/data", [row["id"] for row in lab.volume("cancel")])
+
         manual = slow.begin("backup")
         manual.says("running the pre hook", 120)
         (first,) = shop.backups()
         shop.select()
         wait_for("a scheduled backup", lambda: shop.backups()[-1]["id"] != first["id"])
-        wait_for("the second hook", lambda: expect_equal(slow.hooks(), ["pre", "pre"]) is None, 10)
+        wait_for("the third hook", lambda: expect_equal(slow.hooks(), ["pre"] * 3) is None, 10)
 
-        # A terminating PVC that a pod still uses stays on the schedule, which would start the hook again.
-        slow.k.run("annotate", "--overwrite", "pvc", "data", "troupe.dev/backup=false")
         slow.k.run("delete", "pvc", "data", "--wait=false")
         expect_equal(manual.wait(30), 1)
         expect_in("the PVC data was deleted", manual.text())
