@@ -1,5 +1,6 @@
 """`troupe inspect why` on a node with real containers."""
 
+import concurrent.futures
 import json
 import pathlib
 import re
@@ -66,7 +67,10 @@ def check_api(k, why):
         return json.loads(k.run("get", "--raw", f"/troupe/v1/inspect/why?{query}", *flags))
 
     def agrees(query, key, *args):
-        expect_equal(served(query)[key], json.loads(why(*args, "-o", "json").stdout))
+        # The results contain the current second, and on a busy host each takes several seconds.
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            from_server, from_command = pool.submit(served, query), pool.submit(why, *args, "-o", "json")
+        expect_equal(from_server.result()[key], json.loads(from_command.result().stdout))
         return True
 
     port, init = "object=svc/app&namespace=numeric-target-port", "object=deploy/app&namespace=init-waits"
